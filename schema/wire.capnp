@@ -246,6 +246,7 @@ struct JoinRequest {
   self @0 :Introduction;
   spec @1 :Log.GroupSpec;
   nonce @2 :UInt64;
+  tieBreaker @3 :Bool;
 }
 
 struct JoinReply {

@@ -34,19 +34,6 @@ void print_text(const Finding& finding) {
     if (!finding.advice.empty()) std::cout << "        " << finding.advice << '\n';
 }
 
-/// Returns a warning if `spec` leaves members without a vote, and otherwise nullopt.
-std::optional<Finding> examine_voters(const GroupSpec& spec) {
-    if (spec.kind != Kind::coordinated || spec.size <= spec.max_voters) return std::nullopt;
-    return Finding{
-        "voters", Verdict::warning,
-        "GroupSpec::max_voters lets only " + std::to_string(spec.max_voters) + " of " +
-            std::to_string(spec.size) + " members vote",
-        "A partition can produce two leaders and lose acknowledged writes, and the group stops "
-        "if " +
-            std::to_string(spec.seat_floor()) + " of its voters fail together.",
-        "Remove GroupSpec::max_voters, or run the members that need no vote as observers."};
-}
-
 /// What an examination goes by.
 auto examined_of(const MemberOptions& member) {
     return std::tie(member.listen, member.advertise, member.also_advertise, member.seeds,
@@ -111,7 +98,8 @@ int doctor_command(const Arguments& arguments) {
     for (const auto& [group, examination, spec] : options->groups) {
         if (several && !options->json) std::cout << group << ":\n";
         std::vector<Finding> findings = examinations.findings_of(examination);
-        if (const auto voters = examine_voters(spec)) findings.push_back(*voters);
+        for (Finding& finding : examine_join(spec, examination.member))
+            findings.push_back(std::move(finding));
         findings.push_back(examine_cpu_quota(spec, count_usable_cpus()));
         for (Finding& finding : findings) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {

@@ -16,9 +16,10 @@ constexpr std::int64_t room_bound_ms = 3000;
 
 /// Returns a notice for the user that the group cannot start until enough members are running.
 /// Returns an empty string if the group is not coordinated, or if this member can found it alone.
-std::string waiting_notice(const GroupOptions& options) {
-    const GroupSpec& spec = options.spec;
+std::string waiting_notice(const GroupOptions& options, const GroupSpec& spec) {
     const bool observes = options.member.role == Role::observer;
+    if (spec.kind == Kind::coordinated && observes && options.spec.size == 0)
+        return "Waiting for a leader of " + options.name() + ".\n";
     if (spec.kind == Kind::coordinated && options.member.join_only) {
         return "Waiting for a leader of " + options.name() + ", because --join-only is set.\n";
     }
@@ -75,7 +76,8 @@ void GroupSession::report(const Event& event) {
         if (!problem.empty()) complain(problem);
         const auto loopback = find_unwanted_loopback(options_.member, started->endpoint);
         if (loopback) complain(*loopback);
-        if (output_.style() == Style::readable) output_.write_text(waiting_notice(options_));
+        if (output_.style() == Style::readable)
+            output_.write_text(waiting_notice(options_, group_.spec()));
     } else if (const auto* refused = std::get_if<Refused>(&event)) {
         refused_ = true;
         complain("this member was refused: " + refused->reason);

@@ -28,10 +28,10 @@ OptionGroups member_options() {
     // clang-format off
     all.add("Group").add_options()
         ("group", none(), "group to join, as TYPE.INSTANCE (required)")
-        ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
+        ("name", none(), "name that other members see, 1 to 64 characters (default: HOST:PORT with a fixed port in --listen, otherwise HOST-PID)")
         ("application", none(), "name of the application, up to 64 characters; members with two different names ignore each other (default: none, which matches any)")
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
-        ("size", text("3"), "planned number of members, whether running or not, 1 to 1000; observers do not count")
+        ("size", none(), "planned number of members, whether running or not, 1 to 1000; observers do not count; required unless --listen is on the loopback (default: $QUORATE_DEFAULT_SIZE, the stored size, or 3)")
         ("pair", po::bool_switch(), "let one of two members continue alone, after the other has stopped cleanly or after quorate continue-alone; implies --size 2")
         ("max-voters", text("all"), "number of members that vote: all, or an odd number from 1 to 15")
         ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding the group); or witness (a Raft voter that stores no application data and never leads)");
@@ -130,9 +130,9 @@ void take_timing(const Values& values, Timing& timing) {
 }
 
 void take_spec(const Values& values, GroupSpec& spec) {
-    spec.size = static_cast<std::uint32_t>(number_in(values, "size", 1, 1000));
+    if (values.has("size"))
+        spec.size = static_cast<std::uint32_t>(number_in(values, "size", 1, 1000));
     spec.pair = values.map["pair"].as<bool>();
-    if (spec.pair && values.map["size"].defaulted()) spec.size = 2;
     if (values.map["max-voters"].as<std::string>() != "all") {
         spec.max_voters = static_cast<std::uint32_t>(number_in(values, "max-voters", 1, 15));
     }

@@ -44,7 +44,7 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 std::optional<Error> RunSession::join() {
     if (auto problem = groups_.join_all()) return problem;
     host_.emplace(session().group());
-    succession_.emplace(shared_.emplace(*host_, session().options().spec));
+    succession_.emplace(shared_.emplace(*host_, session().group().spec()));
     return std::nullopt;
 }
 

@@ -208,6 +208,8 @@ int serve(const ServeArguments& given) {
     config->member.trust_refusals = given.trust_refusals;
     config->member.auto_repair = given.auto_repair;
     config->member.security = given.security;
+    // An unchanged zoo.cfg must start the server, and Apache's admits any peer too.
+    config->member.security.trust_network = !given.security.enabled();
     if (config->member.registry_needs_key && !given.security.enabled()) {
         complain("serve",
                  "warning: clients must authenticate, but other servers need not. Any process "

@@ -30,7 +30,8 @@ namespace [[gnu::visibility("default")]] quorate {
 /// Who the component is, and how its groups reach their members unless join_group() says otherwise.
 /// Except for `component` and `data_dir`, the fields are those of MemberOptions, with its defaults and units.
 struct CoordinatorOptions {
-    /// Shown to the other members: 1 to 64 printable characters. Empty: host name and process id.
+    /// Shown to the other members: 1 to 64 printable characters. Empty: HOST:PORT if the member listens on a fixed
+    /// port, and otherwise HOST-PID, which changes at each start.
     std::string component = {};
     Role role = MemberOptions{}.role;
     /// All groups share the port, and need the same keys for that. With port 0 each picks its own.
@@ -126,6 +127,8 @@ public:
     ///
     /// Any thread may call it, and dispatch() does not wait for it. Set the handlers first, through
     /// prepare_group(). The call must return before the coordinator is destroyed.
+    ///
+    /// A member that listens beyond the loopback needs keys or Security::trust_network, and a stated GroupSpec::size.
     ///
     /// Errors: bad_argument (a name, the spec or an option is unusable, or the group is joined
     /// already with another spec; the sentence says which), cannot_bind, left (it is being left:

@@ -9,7 +9,7 @@
 // Any thread may call these functions. They block until the data has been read, or written to disk.
 // On failure they return unusable_data, with a message that gives the reason. A lack of permission
 // or resources is such a failure, and never counts as damage. If root calls these functions, new
-// files belong to the member's user.
+// files belong to the member's user. Only that user can read a new directory or backup.
 #pragma once
 
 #include <cstdint>
@@ -99,8 +99,8 @@ struct BackupInfo {
     std::uint64_t last_index = 0;  ///< the index of the last log entry that the backup covers
     std::uint64_t last_term = 0;   ///< the term of that entry
     std::uint64_t bytes = 0;       ///< the file's size
-    /// True if the member was running, but did not confirm that it had written all applied entries,
-    /// because it was older than version 0.4.0 or still starting. The latest may then be missing.
+    /// True if the member did not confirm that it had all acknowledged writes, for example because it was
+    /// cut off from its group or still starting. The latest may then be missing.
     bool may_lag = false;
     /// The status of the application's state machines. back_up_data() leaves it empty.
     std::vector<MachineStatus> machines = {};
@@ -113,6 +113,7 @@ struct BackupInfo {
 /// waits until it has written those entries: up to about a second normally, and 10 s at most. Fails
 /// if `file` exists, if the directory is damaged or belongs to a witness or an observer, or if its
 /// data no longer records the member's join. The file appears only when it is complete and synced.
+/// The name "-" stands for standard output here, and for standard input in the next two functions.
 Result<BackupInfo> back_up_data(const std::string& path, const std::string& file);
 
 /// Verifies the whole backup `file`, and returns its description. Fails if it is damaged or

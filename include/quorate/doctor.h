@@ -25,7 +25,8 @@ enum class Verdict : std::uint8_t {
 /// The result of one check. `check` is for programs, the sentences are for people.
 struct Finding {
     std::string check;  ///< stable: listen, advertise, beacon, beacon_interface, beacon_others, seed, tcp_out,
-                        ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys, udp, paths, also_advertise
+                        ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys, udp, paths, also_advertise,
+                        ///< trust, size, voters
     Verdict verdict = Verdict::ok;
     std::string what;    ///< what was found
     std::string why;     ///< why it matters; empty when ok
@@ -46,6 +47,11 @@ struct ExaminationOptions {
 /// doesn't lock memory, but checks whether it could. `options.member` must be usable:
 /// find_problem() has found nothing.
 std::vector<Finding> examine(const ExaminationOptions& options);
+
+/// Returns a failed finding for `trust` and for `size` if join_group() would miss that statement, and a warning for
+/// `voters` if `spec` leaves members without a vote. It blocks only to resolve `member.listen` and to read the data
+/// directory. Any thread.
+std::vector<Finding> examine_join(const GroupSpec& spec, const MemberOptions& member);
 
 /// `ok`, `warning`, `failed`.
 std::string_view to_string(Verdict verdict);

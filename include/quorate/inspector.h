@@ -45,6 +45,9 @@ struct InspectorOptions {
     std::vector<std::string> seeds = {};  ///< without `endpoint`: where members may be
     /// How long to look for members at most. A calm member announces itself once a second, in a large group every three.
     Duration search_time = std::chrono::milliseconds(3500);
+    /// Lets Inspector::registry() return the member's own copy, which may be outdated. By default, a read is
+    /// linearizable, and fails if the member cannot reach a quorum.
+    bool stale = false;
 };
 
 /// What a member answered.

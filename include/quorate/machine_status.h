@@ -32,6 +32,7 @@ struct MachineStatus {
     /// The group rejects new commands when `command_bytes` reaches this limit.
     std::uint64_t command_limit_bytes = 0;
     std::vector<ReplicaStatus> replicas = {};
+    std::uint32_t common_version = 0;  ///< as Replicated::common_version(); 0 if it is unknown
 };
 
 }  // namespace quorate

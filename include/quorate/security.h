@@ -39,7 +39,8 @@ struct Security {
     /// Whoever is let in can try a million tokens a second, so it should be one that save_token()
     /// has made; a SecurityNotice tells of one that is easily guessed.
     std::string token = {};
-    /// States that this member runs without keys on purpose, because every host that reaches it is trusted.
+    /// States that this member runs without keys on purpose, because every host that reaches it is trusted. Without it,
+    /// a member that has no keys may listen only on the loopback. QUORATE_TRUST_NETWORK=1 in the environment states the same.
     bool trust_network = false;
 
     bool enabled() const { return !secret_key.empty(); }  ///< whether connections are encrypted

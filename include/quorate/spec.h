@@ -73,9 +73,13 @@ struct GroupSpec {
     /// The number of members that the group is deployed with, excluding observers: 1 to 1000. Foundings, elections,
     /// commits and leases need a majority of them. So the group has one leader, provided that no more members run.
     ///
+    /// 0 means "not stated". A pair then has 2. An observer adopts its group's size. Otherwise the environment variable
+    /// QUORATE_DEFAULT_SIZE applies, or the size in the data directory. Without those, a leaderless group and a member
+    /// on the loopback have 3, and the join of any other member fails. Group::spec() returns the size in use.
+    ///
     /// Group::resize() changes it. Write the new size into every component's configuration first: a
     /// member that starts again with another size than the group's is refused.
-    std::uint32_t size = 3;
+    std::uint32_t size = 0;
     static constexpr std::uint32_t max_size = 1000;
     /// By default, every member but an observer votes. An odd number from 1 to 15 limits the voters (seats). If `size`
     /// exceeds that limit, a minority of the members can keep a leader, and a partition can produce two leaders.
@@ -97,6 +101,7 @@ struct GroupSpec {
     bool pair = false;
     bool operator==(const GroupSpec&) const = default;
 
+    // These three require a stated `size`, as in Group::spec().
     std::uint32_t seats() const { return size < max_voters ? size : max_voters; }  ///< how many may be voters
     /// The fewest voters that may elect or commit, whatever the configuration (rule 1).
     std::uint32_t seat_floor() const { return seats() / 2 + 1; }
@@ -114,7 +119,8 @@ std::optional<Error> find_problem_in_name(const std::string& part);
 /// How this member reaches the others, and bounds on what it keeps.
 struct MemberOptions {
     Role role = Role::member;
-    std::string listen = "tcp://127.0.0.1:0";     ///< where to accept peers; port 0 picks one
+    /// Where to accept peers; port 0 picks one. An address beyond the loopback requires keys or Security::trust_network.
+    std::string listen = "tcp://127.0.0.1:0";
     std::string advertise = {};                        ///< what the others connect to; empty: what was bound
     std::vector<std::string> seeds = {};               ///< members to ask first; need not be up yet
     std::string beacon = "127.255.255.255:17670"; ///< UDP broadcast or multicast address; empty: off

@@ -67,6 +67,7 @@ WAITING = {
     "MetricsServer::start",
     "back_up_data",
     "examine",
+    "examine_join",
     "find_groups",
     "inspect_backup",
     "inspect_data",

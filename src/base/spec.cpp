@@ -74,7 +74,7 @@ std::string kind_text(Kind kind) {
 }  // namespace
 
 std::optional<Error> find_problem(const GroupSpec& spec) {
-    if (spec.size < 1 || spec.size > GroupSpec::max_size) {
+    if (spec.size > GroupSpec::max_size) {
         return Error{ErrorCode::bad_argument,
                      "GroupSpec::size (" + std::to_string(spec.size) + ") must be 1 to 1000"};
     }
@@ -90,12 +90,12 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                      "membership) has no "
                      "replicated state to store"};
     }
-    if (spec.pair && spec.size != 2) {
+    if (spec.pair && spec.size != 0 && spec.size != 2) {
         return Error{ErrorCode::bad_argument,
                      "GroupSpec::pair requires two members: set GroupSpec::size (" +
                          std::to_string(spec.size) + ") to 2"};
     }
-    if (spec.pair && (spec.seats() != 2 || spec.kind != Kind::coordinated)) {
+    if (spec.pair && (spec.max_voters < 2 || spec.kind != Kind::coordinated)) {
         return Error{ErrorCode::bad_argument,
                      "GroupSpec::pair requires that both members vote: leave GroupSpec::kind and "
                      "GroupSpec::max_voters at their defaults"};

@@ -117,7 +117,7 @@ bool read_spec(schema_log::GroupSpec::Reader reader, GroupSpec& spec) {
     // Judged as if this version knew all kinds.
     spec.kind = Kind::coordinated;
     spec.durable = false;
-    if (find_problem(spec)) return false;
+    if (spec.size == 0 || find_problem(spec)) return false;
     spec.durable = reader.getDurable();
     return read_enum(reader.getKind(), Kind::default_kind, spec.kind);
 }

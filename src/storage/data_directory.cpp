@@ -14,6 +14,7 @@
 #include "storage/backup_file.h"
 #include "storage/log_writer.h"
 #include "storage/metadata_file.h"
+#include "storage/open_directory.h"
 #include "storage/real_folder.h"
 #include "storage/recovery.h"
 #include "storage/refounding.h"
@@ -163,6 +164,15 @@ Result<KeptData> inspect_data(const std::string& path) {
         describe_machines(*machine, kept.machines, [&](MemberId) { return kept.in_use; });
     }
     return kept;
+}
+
+std::optional<std::uint32_t> storage::read_stored_size(const std::string& path) {
+    auto folder = RealFolder::open_read_only(path);
+    if (!folder) return std::nullopt;
+    const auto metadata_file = find_metadata(**folder, path);
+    if (!metadata_file) return std::nullopt;
+    const auto machine = apply_all(quorate::survey(**folder, metadata_file->metadata.owner).stored);
+    return machine ? std::optional(machine->coming_size()) : std::nullopt;
 }
 
 Result<std::string> repair_data(const std::string& path) {

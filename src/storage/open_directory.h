@@ -5,8 +5,10 @@
 //   GroupLoop loop(…, data->disk.get(), std::move(data->stored));
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/random.h"
@@ -27,5 +29,9 @@ struct DataDirectory {
 /// `member.auto_repair`.
 Result<DataDirectory> open_data_directory(const std::string& group, const MemberOptions& member,
                                           base::Random& random, std::function<void()> wake);
+
+/// Returns the size that the group in the directory `path` requires of its members, or nullopt if
+/// the directory holds no readable state. Blocks while it reads all data, and changes nothing.
+std::optional<std::uint32_t> read_stored_size(const std::string& path);
 
 }  // namespace quorate::storage

@@ -407,6 +407,7 @@ struct Writer {
         write(to.initSelf(), m.self);
         consensus::write_spec(to.initSpec(), m.spec);
         to.setNonce(m.nonce);
+        to.setTieBreaker(m.tie_breaker);
     }
     void operator()(const JoinReply& m) {
         auto to = body.initJoinReply();

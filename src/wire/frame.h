@@ -197,6 +197,8 @@ struct JoinRequest {
     Introduction self;
     GroupSpec spec;
     std::uint64_t nonce = 0;
+    /// MemberOptions::tie_breaker. The request repeats it, because it can overtake the Hello.
+    bool tie_breaker = false;
 };
 struct JoinReply {
     enum class Answer : std::uint8_t {

@@ -50,13 +50,15 @@ FoundingDone FrameReader::founding_done(capn::FoundingDone::Reader source) const
             "too many members in a founding roster");
     require(consensus::read_founding(source.getFounding(), read.founding),
             "invalid founding record");
-    require(!find_problem(read.founding.spec), "invalid group spec in a founding record");
+    require(read.founding.spec.size != 0 && !find_problem(read.founding.spec),
+            "invalid group spec in a founding record");
     read.by_all = source.getByAll();
     return read;
 }
 
 JoinRequest FrameReader::join_request(capn::JoinRequest::Reader source) const {
-    return {introduction(source.getSelf()), spec(source.getSpec()), source.getNonce()};
+    return {introduction(source.getSelf()), spec(source.getSpec()), source.getNonce(),
+            source.getTieBreaker()};
 }
 
 JoinReply FrameReader::join_reply(capn::JoinReply::Reader source) const {

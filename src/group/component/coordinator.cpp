@@ -5,8 +5,10 @@
 #include <filesystem>
 
 #include "base/check.h"
+#include "base/endpoint.h"
 #include "base/text.h"
 #include "group/component/coordinator_impl.h"
+#include "group/component/deployment.h"
 #include "group/thread/group_thread.h"
 #include "io/machine_refusals.h"
 #include "quorate/safety.h"
@@ -14,13 +16,6 @@
 namespace quorate {
 
 namespace {
-
-std::string default_component() {
-    char host[HOST_NAME_MAX + 1] = {};
-    if (gethostname(host, sizeof host - 1) != 0) host[0] = '\0';
-    const std::string pid = "-" + std::to_string(getpid());
-    return std::string(host).substr(0, 64 - pid.size()) + pid;
-}
 
 std::optional<Error> find_problem_in_component(const std::string& name) {
     if (base::is_name(name)) return std::nullopt;
@@ -46,12 +41,6 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
             ErrorCode::bad_argument,
             "GroupSpec::pair excludes witnesses and MemberOptions::tie_breaker, because each "
             "member must be able to continue alone: for a third machine, use size 3"};
-    }
-    if (options.peers < 2 * std::size_t{spec.size}) {
-        return Error{ErrorCode::bad_argument,
-                     "the option peers (" + std::to_string(options.peers) +
-                         ") must be at least twice the group's size (" + std::to_string(spec.size) +
-                         "), to track both the members and their replacements"};
     }
     const bool keeps = !options.data_dir.empty();
     if (spec.durable != keeps && !(spec.durable && options.role == Role::observer)) {
@@ -79,6 +68,27 @@ std::optional<Error> find_dropped_keys(const Security& coordinator, const Securi
                  "the MemberOptions lack the Coordinator's keys, so the group would be unencrypted "
                  "and admit every client: start from `CoordinatorOptions::member()`, or set "
                  "Security::trust_network in the MemberOptions"};
+}
+
+/// Returns the size with which the member starts, or an error that names all that it must state.
+Result<group::SettledSize> check_deployment(const GroupSpec& spec, const MemberOptions& member,
+                                            const group::Platform& platform) {
+    const auto trusted = group::check_trust(member, platform);
+    auto settled = group::settle_size(spec, member, platform);
+    if (!trusted) {
+        Error error = trusted.error();
+        if (!settled && settled.error().code == ErrorCode::bad_argument)
+            error.message += ". Also, " + settled.error().message;
+        return error;
+    }
+    if (settled && member.peers < 2 * std::size_t{settled->size}) {
+        return Error{ErrorCode::bad_argument,
+                     "the option peers (" + std::to_string(member.peers) +
+                         ") must be at least twice the group's size (" +
+                         std::to_string(settled->size) +
+                         "), to track both the members and their replacements"};
+    }
+    return settled;
 }
 
 }  // namespace
@@ -126,8 +136,17 @@ MemberOptions CoordinatorOptions::member() const {
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)
-    : options_(std::move(options)), platform_(std::move(platform)) {
-    if (options_.component.empty()) options_.component = default_component();
+    : options_(std::move(options)), platform_(std::move(platform)) {}
+
+std::string Coordinator::Impl::name_for(const MemberOptions& member) const {
+    if (!options_.component.empty()) return options_.component;
+    char host[HOST_NAME_MAX + 1] = {};
+    if (gethostname(host, sizeof host - 1) != 0) host[0] = '\0';
+    // Operators' orders refer to names, so prefer a name that survives a restart.
+    const std::uint16_t port = base::parse_endpoint(member.listen).value_or(base::HostPort{}).port;
+    const std::string suffix =
+        port != 0 ? ":" + std::to_string(port) : "-" + std::to_string(getpid());
+    return std::string(host).substr(0, 64 - suffix.size()) + suffix;
 }
 
 Coordinator::Impl::~Impl() {
@@ -165,9 +184,9 @@ JoinResult Coordinator::Impl::prepare(const std::string& type, const std::string
 
 JoinResult Coordinator::Impl::join(const std::string& type, const std::string& instance,
                                    const GroupSpec& spec, const MemberOptions& member) {
-    if (auto problem = find_problem_in_join(options_.component, type, instance, spec, member)) {
+    const std::string component = name_for(member);
+    if (auto problem = find_problem_in_join(component, type, instance, spec, member))
         return *problem;
-    }
     if (auto problem = find_dropped_keys(options_.security, member.security)) return *problem;
     if (const auto misuse = platform_->check_request()) return *misuse;
     const std::string name = type + "." + instance;
@@ -192,13 +211,18 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
         case Group::Impl::Stage::outside:
             break;
     }
-    auto joined = group.impl_->join({.group = name,
-                                     .name = options_.component,
-                                     .spec = spec,
-                                     .member = member,
-                                     .seed = *seed,
-                                     .compaction = group::compaction_for(member),
-                                     .probe = {}});
+    const auto settled = check_deployment(spec, member, *platform_);
+    if (!settled) return settled.error();
+    group::LoopOptions options{.group = name,
+                               .name = component,
+                               .spec = spec,
+                               .member = member,
+                               .seed = *seed,
+                               .compaction = group::compaction_for(member),
+                               .probe = {},
+                               .adopts_size = settled->is_guess};
+    options.spec.size = settled->size;
+    auto joined = group.impl_->join(std::move(options));
     if (!joined) return joined.error();
     return group;
 }

@@ -28,6 +28,8 @@ public:
     Group* find(const std::string& name) const;
     std::size_t dispatch(Duration timeout, std::size_t max_events);
     const CoordinatorOptions& options() const { return options_; }
+    /// Returns CoordinatorOptions::component, or the default name of a member with these options.
+    std::string name_for(const MemberOptions& member) const;
     group::Platform& platform() const { return *platform_; }
     int descriptor() const { return watch_.get(); }
     bool in_child() const { return watches_fork_ && fork_->in_child(); }

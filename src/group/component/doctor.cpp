@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <fstream>
 
+#include "group/component/deployment.h"
 #include "group/component/outstanding_requests.h"
 #include "group/memory/memory_limits.h"
+#include "group/thread/group_thread.h"
 #include "group/thread/inproc_socket.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
@@ -169,6 +171,15 @@ Finding examine_memory(const MemberOptions& member) {
 
 namespace quorate {
 
+namespace {
+
+Finding refused_join(const char* check, const Error& error) {
+    return {check, Verdict::failed, error.message, "A member with these options does not start.",
+            "Apply a remedy named in this finding."};
+}
+
+}  // namespace
+
 std::vector<Finding> examine(const ExaminationOptions& options) {
     // Check memory first, because the other checks' threads leave stacks and malloc arenas behind.
     const Finding memory = group::examine_memory(options.member);
@@ -179,6 +190,29 @@ std::vector<Finding> examine(const ExaminationOptions& options) {
     findings.push_back(group::examine_descriptors());
     findings.push_back(group::examine_scheduling(options.member.real_time));
     findings.push_back(memory);
+    return findings;
+}
+
+std::vector<Finding> examine_join(const GroupSpec& spec, const MemberOptions& member) {
+    const group::SystemPlatform platform;
+    std::vector<Finding> findings;
+    const auto trusted = group::check_trust(member, platform);
+    // The check `listen` of examine() reports an address that cannot be resolved.
+    if (!trusted && trusted.error().code == ErrorCode::bad_argument)
+        findings.push_back(refused_join("trust", trusted.error()));
+    const auto settled = group::settle_size(spec, member, platform);
+    if (!settled && settled.error().code == ErrorCode::bad_argument)
+        findings.push_back(refused_join("size", settled.error()));
+    if (settled && spec.kind == Kind::coordinated && settled->size > spec.max_voters) {
+        findings.push_back(
+            {"voters", Verdict::warning,
+             "GroupSpec::max_voters lets only " + std::to_string(spec.max_voters) + " of " +
+                 std::to_string(settled->size) + " members vote",
+             "A partition can produce two leaders and lose acknowledged writes, and the group "
+             "stops if " +
+                 std::to_string(spec.max_voters / 2 + 1) + " of its voters fail together.",
+             "Remove GroupSpec::max_voters, or run the members that need no vote as observers."});
+    }
     return findings;
 }
 

@@ -191,6 +191,7 @@ public:
     GroupMetrics metrics() const { return published_.metrics(); }
     std::vector<ElectionRecord> elections() const { return *published_.elections(); }
     GroupSpec spec() const;
+    MemberOptions options() const;  ///< of the latest join
     /// From the spec that it was joined with; size and timing may also be those agreed on since.
     std::optional<std::string> find_difference_in(GroupSpec spec) const;
     const std::string& name() const { return name_; }

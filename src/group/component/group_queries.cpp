@@ -49,9 +49,14 @@ std::optional<std::string> Group::Impl::find_difference_in(GroupSpec spec) const
     const std::uint32_t agreed = published_.status()->size;
     const std::optional<Timing> timing = published_.status()->timing;
     std::lock_guard lock(mutex_);
-    if (spec.size == agreed) spec.size = spec_.size;
+    if (spec.size == 0 || spec.size == agreed) spec.size = spec_.size;
     if (spec.timing == timing) spec.timing = spec_.timing;
     return find_difference(spec_, spec);
+}
+
+MemberOptions Group::Impl::options() const {
+    const std::lock_guard lock(mutex_);
+    return options_;
 }
 
 GroupSpec Group::Impl::spec() const {

@@ -85,7 +85,7 @@ struct RetainedSettings {
 struct LoopOptions {
     std::string group;       ///< The group's name, as TYPE.INSTANCE.
     std::string name;        ///< The component's name.
-    GroupSpec spec;          ///< Must have passed find_problem().
+    GroupSpec spec;          ///< Must have a size, and have passed find_problem().
     MemberOptions member;    ///< Must have passed find_problem().
     std::uint64_t seed = 0;  ///< The random seed for ids and timeouts.
     CompactionLimits compaction = {};
@@ -122,6 +122,8 @@ struct LoopOptions {
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
     /// If false, the member settles a split as version 0.3.0 does. Only tests clear it.
     bool has_seniority = true;
+    /// True for an observer whose size was not stated. It requests the size that its group reports.
+    bool adopts_size = false;
 };
 
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once

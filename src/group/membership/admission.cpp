@@ -189,7 +189,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     context_.audit.record_join(sender_.origin_of(id), request.self.name);
     // Mark a tie-breaker in its Join, so that no poll opens with it in the electorate.
     std::vector<Property> properties;
-    if (is_tie_breaker(context_, peers_, id)) {
+    if (request.tie_breaker || is_tie_breaker(context_, peers_, id)) {
         adopt_level_7();
         properties = {consensus::tie_breaker_property()};
         // A Join keeps the properties of a listed member, which may not have been a tie-breaker.

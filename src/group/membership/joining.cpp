@@ -117,7 +117,8 @@ std::string Joining::find_leader_endpoint() const {
 }
 
 void Joining::send_request() {
-    wire::JoinRequest request{sender_.introduction(), context_.options.spec, target_->nonce};
+    wire::JoinRequest request{sender_.introduction(), context_.options.spec, target_->nonce,
+                              context_.options.member.tie_breaker};
     if (wanted_size_ != 0) request.spec.size = wanted_size_;
     const bool inside = group_.raft != nullptr;
     // Address the request to the member that is known at the target endpoint. There may be none,
@@ -158,7 +159,7 @@ void Joining::reached(const std::string& endpoint) {
 }
 
 void Joining::note_size(const wire::HelloReply& reply) {
-    if (!context_.options.member.waits_for_place) return;
+    if (!context_.options.member.waits_for_place && !context_.options.adopts_size) return;
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 

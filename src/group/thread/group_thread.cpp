@@ -22,6 +22,8 @@
 #include "group/thread/write_delay.h"
 #include "io/machine_refusals.h"
 #include "io/real_time_policy.h"
+#include "net/addresses/interfaces.h"
+#include "net/addresses/listening.h"
 #include "net/transport/tcp_transport.h"
 #include "quorate/address.h"
 #include "storage/open_directory.h"
@@ -307,6 +309,13 @@ Result<std::uint64_t> SystemPlatform::random_seed() {
     if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
     return Error{ErrorCode::not_permitted,
                  "cannot generate unique ids because getrandom(2) failed: allow that system call"};
+}
+
+Result<bool> SystemPlatform::listens_on_network(const MemberOptions& member) const {
+    const auto address = net::find_own_address(
+        base::parse_endpoint(member.listen).value_or(base::HostPort{}), {member.listen});
+    if (!address) return address.error();
+    return !net::is_loopback(address->host());
 }
 
 Result<> SystemPlatform::fit_memory(LoopOptions& options, std::size_t bytes_per_request) {

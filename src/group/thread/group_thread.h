@@ -110,6 +110,7 @@ public:
     Result<std::string> complete_address(const std::string& part) override;
     std::int64_t process_id() const override;
     Result<std::uint64_t> random_seed() override;
+    Result<bool> listens_on_network(const MemberOptions& member) const override;
     Result<> fit_memory(LoopOptions& options, std::size_t bytes_per_request) override;
     Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
                                                const ComponentSide& component) override {

@@ -45,6 +45,9 @@ public:
     virtual std::int64_t process_id() const = 0;
     /// Returns the seed from which a member generates its ids and timeouts.
     virtual Result<std::uint64_t> random_seed() = 0;
+    /// Returns whether `member.listen` is beyond the loopback, or cannot_bind if it names no
+    /// address. No other host can reach a simulated one.
+    virtual Result<bool> listens_on_network(const MemberOptions& /*member*/) const { return false; }
     /// Lowers the default log and queue limits in `options` to fit the available memory, or returns
     /// an error if there is too little. Call it before start(). A simulated host always has enough.
     virtual Result<> fit_memory(LoopOptions& /*options*/, std::size_t /*bytes_per_request*/) {

@@ -212,8 +212,9 @@ Result<std::uint16_t> Coordinator::serve_registry(Group& group, const ServeOptio
                      "the registry of " + group.name() + " is already being served"};
     }
     if (auto problem = serving::find_problem_in_serving(options)) return *problem;
-    auto served = std::make_unique<serving::ServedRegistry>(
-        group.impl_->serving_backend(), group.name(), impl_->options().component, options);
+    auto served =
+        std::make_unique<serving::ServedRegistry>(group.impl_->serving_backend(), group.name(),
+                                                  impl_->name_for(group.impl_->options()), options);
     if (served->descriptor() < 0) return io::no_descriptors(group.name());
     const auto port = served->listen(options);
     if (!port) return port.error();

@@ -169,7 +169,7 @@ protected:
             }));
     }
 
-    const GroupSpec spec;
+    const GroupSpec spec{.size = 3};
     HandClock clock;
     Network network;
     Component component;

@@ -75,7 +75,7 @@ public:
         ASSERT_TRUE(await([&] { return *finished == count; }));
     }
 
-    GroupSpec spec;
+    GroupSpec spec{.size = 3};
 
 private:
     virtual std::optional<TableReplica>& replica_slot(std::size_t i) = 0;

@@ -58,7 +58,7 @@ inline constexpr std::size_t fault_kinds = static_cast<std::size_t>(Fault::count
 inline constexpr std::size_t first_disk_fault = static_cast<std::size_t>(Fault::full_disk);
 
 struct Profile {
-    GroupSpec spec;
+    GroupSpec spec{.size = 3};
     MemberOptions member;  ///< seeds, listen and beacon are filled in for each process
     group::CompactionLimits compaction = {.unconfirmed_commands_for = std::chrono::seconds(2),
                                           .lost_observers_for = std::chrono::seconds(2)};

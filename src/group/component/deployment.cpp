@@ -1,0 +1,95 @@
+#include "group/component/deployment.h"
+
+#include <charconv>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+
+#include "storage/open_directory.h"
+
+namespace quorate::group {
+
+namespace {
+
+constexpr std::uint32_t usual_size = 3;
+
+/// Returns the variable's value, which is empty if it is not set.
+std::string_view environment_variable(const char* name) {
+    const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+    return value == nullptr ? "" : value;
+}
+
+Error invalid_variable(const char* name, const char* expected) {
+    return {ErrorCode::bad_argument, std::string("the environment variable ") + name + " is \"" +
+                                         std::string(environment_variable(name).substr(0, 64)) +
+                                         "\": expected " + expected};
+}
+
+/// Returns the value of QUORATE_DEFAULT_SIZE, or 0 if it is not set.
+Result<std::uint32_t> size_in_environment() {
+    constexpr const char* name = "QUORATE_DEFAULT_SIZE";
+    const std::string_view text = environment_variable(name);
+    std::uint32_t size = 0;
+    if (text.empty()) return size;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
+    if (error != std::errc{} || end != text.data() + text.size() || size < 1 ||
+        size > GroupSpec::max_size)
+        return invalid_variable(name, "a number from 1 to 1000");
+    return size;
+}
+
+}  // namespace
+
+Result<bool> trusts_network(const Security& security) {
+    if (security.trust_network) return true;
+    constexpr const char* name = "QUORATE_TRUST_NETWORK";
+    const std::string_view text = environment_variable(name);
+    if (!text.empty() && text != "0" && text != "1") return invalid_variable(name, "1 or 0");
+    return text == "1";
+}
+
+Result<> check_trust(const MemberOptions& member, const Platform& platform) {
+    if (member.security.enabled()) return Done{};
+    const auto trusts = trusts_network(member.security);
+    if (!trusts) return trusts.error();
+    if (*trusts) return Done{};
+    const auto exposed = platform.listens_on_network(member);
+    if (!exposed) return exposed.error();
+    if (!*exposed) return Done{};
+    return Error{ErrorCode::bad_argument,
+                 "a member of a running group without keys needs Security::trust_network (or "
+                 "QUORATE_TRUST_NETWORK=1) to listen on " +
+                     member.listen +
+                     ", because adding keys takes a stop of the whole group. Any host that reaches "
+                     "it can then change or stop the group. For a new group, make keys instead: "
+                     "run `mkdir keys && quorate keygen plant.key && mv plant.key.pub keys`, copy "
+                     "both to each machine, and set Security::secret_key from plant.key and "
+                     "Security::authorized_keys to keys"};
+}
+
+Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& member,
+                                const Platform& platform) {
+    if (spec.size != 0) return SettledSize{spec.size};
+    if (spec.pair) return SettledSize{2};
+    const auto from_environment = size_in_environment();
+    if (!from_environment) return from_environment.error();
+    // An observer founds nothing, so a size that it has not stated for this group cannot harm.
+    const bool observes = member.role == Role::observer && spec.kind == Kind::coordinated;
+    if (*from_environment != 0) return SettledSize{*from_environment, observes};
+    if (observes || spec.kind == Kind::membership) return SettledSize{usual_size, observes};
+    const auto exposed = platform.listens_on_network(member);
+    if (!exposed) return exposed.error();
+    // A durable member replaces this size with the stored one when it loads its data.
+    if (!*exposed) return SettledSize{usual_size};
+    if (!member.data_dir.empty()) {
+        if (const auto stored = storage::read_stored_size(member.data_dir))
+            return SettledSize{*stored};
+    }
+    return Error{
+        ErrorCode::bad_argument,
+        "set GroupSpec::size (or QUORATE_DEFAULT_SIZE) to listen on " + member.listen +
+            ": it is the number of machines in the group, and with a smaller value they "
+            "can elect two leaders. A running group that was started without a size has 3"};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,31 @@
+// Checks what a member on a network must state: its trust and its group's size. Neither has a safe
+// default beyond the loopback (docs/decisions/049-closed-unless-opened.md). Any thread may call
+// these functions. They read the environment, and may block to resolve `listen` or to read the data
+// directory.
+#pragma once
+
+#include <cstdint>
+
+#include "group/thread/platform.h"
+#include "quorate/result.h"
+#include "quorate/spec.h"
+
+namespace quorate::group {
+
+/// Returns whether `security` or the environment trusts the network, or bad_argument if the
+/// environment variable has an invalid value.
+Result<bool> trusts_network(const Security& security);
+
+/// Returns bad_argument if `member` would listen beyond the loopback without keys and without
+/// trusting the network.
+Result<> check_trust(const MemberOptions& member, const Platform& platform);
+
+struct SettledSize {
+    std::uint32_t size = 0;
+    bool is_guess = false;  ///< true for an observer that must adopt its group's size
+};
+/// Returns the size to start with, as GroupSpec::size describes, or bad_argument if there is none.
+Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& member,
+                                const Platform& platform);
+
+}  // namespace quorate::group
