@@ -15,6 +15,13 @@ std::shared_ptr<raft::Snapshot> place_of(const SavedState& state) {
     return snapshot;
 }
 
+/// Returns true if a log with the terms `log` can continue `snapshot`, whose index it reaches.
+bool can_continue(const raft::TermHistory& log, const raft::Snapshot& snapshot) {
+    return log.term_at(snapshot.index).value_or(snapshot.term) == snapshot.term &&
+           log.term_at(snapshot.index + 1).value_or(snapshot.term) >= snapshot.term &&
+           !log.conflicts_with(snapshot.terms, snapshot.index);
+}
+
 }  // namespace
 
 Result<> LogReading::read(const raft::MakeStateReader& read) {
@@ -66,6 +73,10 @@ std::size_t LogReading::read_from(std::size_t place, const raft::MakeStateReader
     first_to_read_ = reached_ = place;
     keeps_covered_ = true;
     (void)read_log();
+    if (replay_ && precedes_new_incarnation()) {
+        (void)replay_->take(Base{place_of({}), true});
+        found_.log_state.end.applied = found_.log_state.end.last = 0;
+    }
     note_end();
     // Build the term history from the entries, so that it exists even if no snapshot is readable.
     if (replay_) {
@@ -74,6 +85,16 @@ std::size_t LogReading::read_from(std::size_t place, const raft::MakeStateReader
     }
     find_state(read, damaged);
     return reached_ + 1;
+}
+
+/// Returns true if the member entered a new incarnation after the blocks that were read, so that
+/// their entries are void. A later snapshot with index 0 shows that, even if its data is damaged.
+bool LogReading::precedes_new_incarnation() const {
+    return std::ranges::any_of(states_, [this](std::uint64_t number) {
+        if (number <= found_.log_state.end.state.file) return false;
+        const auto later = read_state_header(folder_, owner_, number);
+        return later && later->index == 0;
+    });
 }
 
 std::tuple<bool, raft::Term, raft::Index> LogReading::extent() const {
@@ -376,9 +397,12 @@ void LogReading::find_state(const raft::MakeStateReader& read, std::set<std::uin
         }
         const SavedState saved{number, (*state)->index, (*state)->term};
         if (!replay_) replay_.emplace(place_of(saved), saved.index);
-        // A snapshot beyond the end of the readable log replaces that whole log.
-        const bool newer = saved.index > replay_->last_index();
-        if (!replay_->take(Base{place_of(saved), newer}) || !replay_->is_whole()) continue;
+        // The block that records a later snapshot is unreadable, so Raft's rule decides whether the
+        // snapshot has replaced the log (thesis section 5.1).
+        const bool replaces =
+            saved.index > replay_->last_index() || (number > found_.log_state.end.state.file &&
+                                                    !can_continue(found_.log_state.terms, **state));
+        if (!replay_->take(Base{place_of(saved), replaces}) || !replay_->is_whole()) continue;
         found_.log_state.end.state = saved;
         found_.log_state.end.last = replay_->last_index();
         keep(std::move(*state));

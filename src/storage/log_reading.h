@@ -70,6 +70,7 @@ private:
     void discard_torn_identity(std::uint64_t last_synced_block);
     Result<> put_together(const raft::MakeStateReader& read);
     void find_earlier_states();
+    bool precedes_new_incarnation() const;
     void find_state(const raft::MakeStateReader& read, std::set<std::uint64_t>& damaged);
     void note_end();
     void keep(std::shared_ptr<const raft::Snapshot> base);
