@@ -175,6 +175,10 @@ bool Group::Impl::pulled_events_wait() {
     if (!pulled_) return false;
     collect(1);
     show_pending();
+    return has_work();
+}
+
+bool Group::Impl::has_work() {
     return !pending_.empty() || published_.has_news() || replicas_.has_work() ||
            lease_awaits_registry(published_.replication().lease_signals());
 }
@@ -196,10 +200,7 @@ void Group::Impl::collect(std::size_t enough) {
 /// To be called at the end of whatever collects, so that the descriptor tells of what was left.
 void Group::Impl::show_pending() {
     if (pending_.empty()) collect(1);
-    if (!pending_.empty() || published_.has_news() || published_.clients().has_newer_tree() ||
-        replicas_.has_work() || lease_awaits_registry(published_.replication().lease_signals())) {
-        events_wait_.raise();
-    }
+    if (has_work() || published_.clients().has_newer_tree()) events_wait_.raise();
 }
 
 /// The next event, with the bookkeeping that goes with it done.

@@ -161,6 +161,7 @@ public:
             group_->count_call();
             return group_;
         }
+        void count_call() const { (void)get(); }
         /// Returns the reason why get() returns null.
         Error error() const;
 
@@ -247,6 +248,8 @@ private:
     void close();
     void mark_outside();
     void show_pending();
+    /// Returns whether dispatch() or next_event() has something to do for the component.
+    bool has_work();
     struct CountedCall {
         explicit CountedCall(Impl& impl) : calls(++impl.calls_) {}
         ~CountedCall() { --calls; }

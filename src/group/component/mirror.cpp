@@ -61,7 +61,7 @@ public:
 
     /// Describes the newest block, and copies it to `into` if it fits.
     std::optional<MirrorInfo> newest(std::span<std::byte> into) const {
-        (void)link_->get();  // a sign of life
+        link_->count_call();
         const std::optional<io::BlockHeader> block =
             channel_ ? channel_->newest(into) : std::nullopt;
         if (!block) return std::nullopt;

@@ -38,7 +38,7 @@ void ComponentData::update(std::uint64_t synced, const io::MirrorsState& mirrors
     if (taken_over_.first != group_.incarnation()) commands_needed_.clear();
     is_ready_ = is_current_ = true;
     has_fault_ = false;
-    bool is_behind = registry_needed_ > 0 && signals.registry_seen < registry_needed_;
+    bool is_behind = signals.registry_seen < registry_needed_;
     if (is_behind) note(true, "copy of the registry", {}, {});
     for (const io::LocalReplica& replica : mailbox_.replicas()) {
         if (!replica.required_for_lease || replica.closed) continue;
@@ -58,7 +58,7 @@ void ComponentData::update(std::uint64_t synced, const io::MirrorsState& mirrors
         commands_needed_.clear();
     }
     // A member that has lost leadership for its data declines until that is current.
-    const bool is_overdue = awaited_since_ <= context_.now() - component_patience;
+    const bool is_overdue = awaited_since_ <= context_.now() - hung_after;
     if (is_current_ || (!group_.leads() && !is_overdue)) {
         awaited_since_ = base::never;
     } else {
@@ -73,20 +73,23 @@ void ComponentData::note(bool is_ready, const char* kind, const std::string& nam
     const bool is_faulty = !is_ready && !problem.empty();
     if (!is_first && (has_fault_ || !is_faulty)) return;
     has_fault_ = is_faulty;
-    obstacle_.assign("for this member's ").append(kind);
-    if (!name.empty()) obstacle_.append(" \"").append(name).append("\"");
-    obstacle_.append(" to become current, which it needs for the lease: ")
-        .append(is_faulty ? std::string_view(problem) : "check that the component dispatches");
+    awaited_.kind = kind;
+    awaited_.name = name;
+    awaited_.problem = problem;
 }
 
 bool ComponentData::declines() const {
-    const Nanos patience = has_fault_ ? context_.timing().election_min : component_patience;
-    return (!is_ready_ && !group_.leads()) || awaited_since_ <= context_.now() - patience;
+    const Nanos timeout = has_fault_ ? context_.timing().election_min : hung_after;
+    return (!is_ready_ && !group_.leads()) || awaited_since_ <= context_.now() - timeout;
 }
 
 std::string ComponentData::obstacle() const {
     const bool lasts = awaited_since_ <= context_.now() - context_.timing().election_max;
-    return has_fault_ || lasts ? obstacle_ : std::string();
+    if (!has_fault_ && !lasts) return {};
+    return std::string("for this member's ") + awaited_.kind +
+           (awaited_.name.empty() ? "" : " \"" + awaited_.name + "\"") +
+           " to become current, which it needs for the lease: " +
+           (has_fault_ ? awaited_.problem : "check that the component dispatches");
 }
 
 }  // namespace quorate::group

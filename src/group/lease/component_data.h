@@ -12,7 +12,6 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,7 +40,7 @@ public:
     bool is_ready() const { return is_ready_; }
     bool is_current() const { return is_current_ && taken_over_ == term(); }
     /// Returns whether another member should lead because of this member's data. A leader whose
-    /// data is merely behind keeps its role for `component_patience`, so that creating a replica or
+    /// data is merely behind keeps its role for `hung_after`, so that creating a replica or
     /// a mirror moves no leadership. After a fault it waits for election_min, in which it learns
     /// whether the others have the same fault.
     bool declines() const;
@@ -73,7 +72,12 @@ private:
     bool has_fault_ = false;
     /// Since when the lease has been waiting for the data, or never.
     Nanos awaited_since_ = base::never;
-    std::string obstacle_;  ///< Describes the data that is not current, preferably a faulty one.
+    /// The data that is not current, preferably a faulty one.
+    struct Awaited {
+        const char* kind = "";
+        std::string name;
+        std::string problem;
+    } awaited_;
 };
 
 }  // namespace quorate::group

@@ -12,7 +12,7 @@ constexpr Nanos life_sample_interval = std::chrono::milliseconds(20);
 constexpr Nanos longest_life_sample = std::chrono::seconds(1);
 /// The library cannot see that a component waits on a descriptor. So it wakes a component that has
 /// been silent for this long, and a component that was waiting then dispatches.
-constexpr Nanos probe_after = component_patience / 4;
+constexpr Nanos probe_after = hung_after / 4;
 }  // namespace
 
 void ComponentWatch::on_turn() {
@@ -23,10 +23,10 @@ void ComponentWatch::on_turn() {
     sampled_at_ = context_.now();
     silent_for_ += step;
     if (mailbox_.take_sign_of_life()) {
-        alive_for_ = silent_for_ < component_patience ? alive_for_ + silent_for_ : Nanos{};
+        alive_for_ = silent_for_ < hung_after ? alive_for_ + silent_for_ : Nanos{};
         silent_for_ = {};
     }
-    has_lapsed_ = is_silent() || (has_lapsed_ && alive_for_ < component_patience);
+    has_lapsed_ = is_silent() || (has_lapsed_ && alive_for_ < hung_after);
     const MemberOptions& member = context_.options.member;
     const bool may_lead =
         !context_.is_leaderless() && member.role == Role::member && !member.tie_breaker;
@@ -43,7 +43,7 @@ Nanos ComponentWatch::timeout_at() const {
 }
 
 bool ComponentWatch::is_silent() const {
-    return !context_.options.member.component_timeout && silent_for_ >= component_patience;
+    return !context_.options.member.component_timeout && silent_for_ >= hung_after;
 }
 
 raft::Attention ComponentWatch::attention() const {
@@ -52,7 +52,7 @@ raft::Attention ComponentWatch::attention() const {
     // task as the leader's a little later. But it must count for longer than a hand-over takes.
     const Nanos recent =
         std::max<Nanos>(std::chrono::seconds(1), 2 * context_.timing().election_max);
-    return alive_for_ >= component_patience && silent_for_ < std::min(recent, component_patience)
+    return alive_for_ >= hung_after && silent_for_ < std::min(recent, hung_after)
                ? raft::Attention::attentive
                : raft::Attention::unknown;
 }

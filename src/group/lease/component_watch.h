@@ -13,7 +13,7 @@
 namespace quorate::group {
 
 /// How long a leader's component may be silent, or may keep the lease waiting for its data.
-inline constexpr Nanos component_patience = std::chrono::seconds(10);
+inline constexpr Nanos hung_after = std::chrono::seconds(10);
 
 class ComponentWatch {
 public:
@@ -25,7 +25,7 @@ public:
     /// Returns when the stated component_timeout expires if the component does not dispatch, or
     /// never if no timeout above 0 is stated.
     Nanos timeout_at() const;
-    /// Returns whether the component has made no call for `component_patience`. Always false if
+    /// Returns whether the component has made no call for `hung_after`. Always false if
     /// component_timeout is stated.
     bool is_silent() const;
     raft::Attention attention() const;
@@ -35,10 +35,10 @@ private:
     io::Mailbox& mailbox_;
     Nanos sampled_at_ = base::long_ago;
     Nanos silent_for_{};  ///< The time since the last sign of life.
-    /// The time from the end of the last silence of `component_patience`, or from the start, to the
+    /// The time from the end of the last silence of `hung_after`, or from the start, to the
     /// last sign of life.
     Nanos alive_for_{};
-    /// True from such a silence until `alive_for_` has reached `component_patience` again.
+    /// True from such a silence until `alive_for_` has reached `hung_after` again.
     bool has_lapsed_ = false;
 };
 
