@@ -26,7 +26,8 @@ def test_each_network_path_appears_in_the_status_and_in_the_metrics_that_alerts_
     with socket.socket(type=socket.SOCK_DGRAM) as udp:
         port = bind_udp_on_a_free_port(udp)
     endpoints = [f"tcp://127.0.0.1:{port}", f"tcp://127.0.0.2:{port}"]
-    plant.join("bert", 2, listen=f"tcp://0.0.0.0:{port}", advertise=endpoints[0], also_advertise=endpoints[1:], dscp=46)
+    plant.join("bert", 2, listen=f"tcp://0.0.0.0:{port}", advertise=endpoints[0], also_advertise=endpoints[1:], dscp=46,
+               security=quorate.Security(trust_network=True))
 
     def both_up() -> quorate.GroupMetrics | None:
         metrics = anna.metrics()

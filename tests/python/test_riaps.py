@@ -237,6 +237,15 @@ def test_two_applications_with_one_group_name_ignore_each_other(plant: Plant, co
         assert sorted(pair[0].seen("joined")) == sorted(one.group.getGroupId() for one in pair)
 
 
+def test_application_names_may_be_long_and_differ_only_at_their_end(plant: Plant) -> None:
+    members = []
+    for end in "abab":
+        plant.configure(app="Plant" * 20 + end, size=2)
+        members.append(plant.make(Recorder))
+    until(lambda: all(len(one.seen("joined")) >= 2 for one in members))
+    assert sorted(members[0].seen("joined")) == sorted(one.group.getGroupId() for one in members[0::2])
+
+
 def test_a_full_group_refuses_another_member(plant: Plant) -> None:
     plant.configure(size=5, groups={"Feeder": GroupType(size=2)})
     pair = plant.led(2)

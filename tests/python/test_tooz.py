@@ -299,6 +299,8 @@ def test_two_coordinators_share_a_url_with_keys_seeds_and_a_fixed_port(tmp_path:
     ("a&role=witness", "invalid role `witness`: expected member"),
     ("a&key=/nowhere", "/nowhere"),
     ("a&listen=tcp://no-such-interface:0", "size of 2 or more"),
+    ("a&size=3&listen=tcp://*:0", "trust_network"),
+    ("a&trust_network=maybe", "true or false"),
     ("127.0.0.1:1&size=3", "not a server"),
     ("a.b.c&size=3", "letters"),
 ])

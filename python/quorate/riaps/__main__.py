@@ -31,7 +31,7 @@ def _parser() -> argparse.ArgumentParser:
     add("words", nargs="*", metavar="WORD", help="the actor to run (for a model), then parameters as NAME=VALUE")
     add("--size", action="append", default=[], metavar="[TYPE=]N",
         help="planned number of members for all groups, or for groups of one TYPE "
-             "(default: 3, or joinGroup's groupMinSize if that is larger)")
+             "(required beyond the loopback; default: 3, or joinGroup's groupMinSize if that is larger)")
     add("--timer", action="append", default=[], metavar="NAME[=MS]",
         help="set the period of timer NAME in milliseconds; without MS, the timer is sporadic")
     add("--profile", choices=["rt", "lan", "wan", "riaps"],
@@ -40,6 +40,7 @@ def _parser() -> argparse.ArgumentParser:
         add(f"--{name}", help="see `quorate member --help`")
     for name in ("seed", "also-advertise"):
         add(f"--{name}", action="append", default=[], help="see `quorate member --help`")
+    add("--trust-network", action="store_true", help="see `quorate member --help`")
     add("--dscp", type=int, choices=range(64), metavar="N", help="see `quorate member --help`")
     return parser
 
@@ -63,7 +64,8 @@ def _settings(asked: argparse.Namespace, groups: dict[str, riaps.GroupType]) -> 
             settings["size"] = _number("--size", size)
     security = quorate.Security(secret_key=quorate.load_secret_key(asked.key) if asked.key else "",
                                 authorized_keys=asked.authorized_keys or "",
-                                token=quorate.load_token(asked.token_file) if asked.token_file else "")
+                                token=quorate.load_token(asked.token_file) if asked.token_file else "",
+                                trust_network=asked.trust_network)
     timing = quorate.find_timing(asked.profile) if asked.profile else None
     return {**settings, "groups": groups, "seeds": asked.seed, "security": security, "timing": timing}
 

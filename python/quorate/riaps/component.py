@@ -166,7 +166,8 @@ class Component(_Parent, GroupHandlers, metaclass=_Threaded):
                   groupPriority: int = GROUP_PRIORITY_MIN) -> Group:
         """Joins the group groupName.instName and returns it, or returns the existing Group if already joined.
 
-        The group's size is max(3, groupMinSize) unless configure() sets it. `groupPriority` has no effect.
+        configure() sets the group's size. On the loopback, it defaults to max(3, groupMinSize). `groupPriority` has no
+        effect.
         """
         return Coordinator(self).joinGroup(None, groupName, instName, self.getLocalID(), groupMinSize)
 

@@ -1,5 +1,6 @@
 """The settings that RIAPS would read from a model and its deployment."""
 
+import os
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -38,11 +39,17 @@ class Settings:
 
     def spec(self, name: str, min_size: int) -> quorate.GroupSpec:
         own = self.group_type(name)
-        # Default to a size of at least 3. RIAPS's default minimum is 2 members, but a third may join, and a group of
-        # size 3 has a quorum with either two or three members.
-        size = next(size for size in (own.size, self.size, max(3, min_size)) if size is not None)
         kind = quorate.Kind.coordinated if own.coordinated else quorate.Kind.membership
-        return quorate.GroupSpec(size=size, kind=kind, timing=own.timing or self.timing or quorate.Timing())
+        spec = quorate.GroupSpec(size=own.size or self.size or 0, kind=kind,
+                                 timing=own.timing or self.timing or quorate.Timing())
+        # RIAPS's minimum is no upper bound, so it can only raise the default of 3, where that default applies.
+        if spec.size == 0 and min_size > 3 and self._has_default_size(spec):
+            spec.size = min_size
+        return spec
+
+    def _has_default_size(self, spec: quorate.GroupSpec) -> bool:
+        findings = quorate.examine_join(spec, quorate.CoordinatorOptions(**self.options).member())
+        return not os.environ.get("QUORATE_DEFAULT_SIZE") and all(each.check != "size" for each in findings)
 
 
 current = Settings()

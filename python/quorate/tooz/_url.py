@@ -10,7 +10,8 @@ import quorate
 
 TIMES = ("heartbeat_ms", "election_min_ms", "election_max_ms", "peer_timeout_ms")
 OPTIONS = ("size", "timeout", "role", "listen", "advertise", "seed", "beacon", "beacon_interface", "beacon_hops",
-           "data_dir", "key", "authorized_keys", "token_file", "profile", "also_advertise", "dscp", *TIMES)
+           "data_dir", "key", "authorized_keys", "token_file", "trust_network", "profile", "also_advertise", "dscp",
+           *TIMES)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,6 +77,11 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
     if timing is None:
         raise ValueError(f"invalid profile `{text('profile')}`: expected rt, lan, wan or riaps")
     timing = dataclasses.replace(timing, **{name[:-3]: count(name) / 1000 for name in TIMES if name in given})
+    trust_network = {"1": True, "true": True, "0": False, "false": False}.get(text("trust_network", 0).lower())
+    if trust_network is None:
+        raise ValueError(f"invalid trust_network `{text('trust_network')}`: expected true or false")
+    if count("size") == 0:
+        raise ValueError("invalid size `0`: expected 1 to 1000")
     if text("role", "member") not in ("member", "observer"):
         raise ValueError(f"invalid role `{text('role')}`: expected member or observer")
     try:
@@ -107,7 +113,8 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
             authorized_keys=text("authorized_keys"),
-            token=quorate.load_token(text("token_file")) if "token_file" in given else ""))
+            token=quorate.load_token(text("token_file")) if "token_file" in given else "",
+            trust_network=trust_network))
     type_, dot, instance = url.netloc.partition(".")
     settings = Settings(*((type_, instance) if dot else ("tooz", type_)), spec, options, timeout)
     for problem in (quorate.find_problem(spec), quorate.find_problem(options)):
