@@ -98,8 +98,11 @@ int doctor_command(const Arguments& arguments) {
     for (const auto& [group, examination, spec] : options->groups) {
         if (several && !options->json) std::cout << group << ":\n";
         std::vector<Finding> findings = examinations.findings_of(examination);
-        for (Finding& finding : examine_join(spec, examination.member))
+        for (Finding& finding : examine_join(spec, examination.member)) {
+            // Without a group or a file, the user checks a network, and not a member's options.
+            if (group.empty() && !options->has_config) finding.verdict = Verdict::warning;
             findings.push_back(std::move(finding));
+        }
         findings.push_back(examine_cpu_quota(spec, count_usable_cpus()));
         for (Finding& finding : findings) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {

@@ -353,6 +353,7 @@ std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
                  .options = {.member = group.member, .expect_others = expected},
                  .spec = group.spec});
             options.json = values.map["json"].as<bool>();
+            options.has_config = values.has("config");
             OptionGroups of_run;
             add_run_options(of_run);
             const po::options_description described = of_run.together();

@@ -78,6 +78,7 @@ struct DoctorCommandOptions {
     };
     std::vector<Examined> groups;  ///< one at least
     bool json = false;
+    bool has_config = false;
     bool is_of_standby = false;  ///< the configuration file has options of `quorate run`
 };
 std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
