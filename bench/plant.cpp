@@ -90,9 +90,11 @@ Process Plant::run(std::size_t host, const std::string& command) const {
 void Plant::start_quorate(std::size_t host, const std::string& subcommand,
                           const std::string& rest) {
     const std::string number = std::to_string(host);
-    std::string command = "'" + executable_ + "' " + subcommand +
-                          " --group plant.A --beacon off --json --name host-" + number +
-                          " --listen " + endpoint(host);
+    // The variable, unlike --size, leaves a pair its size.
+    std::string command = "env QUORATE_DEFAULT_SIZE=" + std::to_string(hosts) + " '" + executable_ +
+                          "' " + subcommand +
+                          " --group plant.A --trust-network --beacon off --json --name host-" +
+                          number + " --listen " + endpoint(host);
     for (std::size_t other = 0; other < hosts; ++other) command += " --seed " + endpoint(other);
     members_.at(host).reset();
     members_.at(host) =

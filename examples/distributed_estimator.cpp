@@ -8,6 +8,7 @@
 //   build/release/bin/examples/distributed_estimator door 27
 // End one, the leader if you like, with Ctrl-C or kill -9, and start it again.
 // On several hosts add where to meet and where to listen: 10.0.0.255:17670 tcp://10.0.0.7:0
+// It has no keys, so it then needs QUORATE_TRUST_NETWORK=1 in its environment.
 #include <quorate/quorate.h>
 
 #include <charconv>

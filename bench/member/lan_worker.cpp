@@ -162,6 +162,7 @@ MemberOptions read_lan_options(LanArguments& given) {
     options.listen = "tcp://0.0.0.0" + own[0].substr(own[0].rfind(':'));
     options.seeds = given["seed"];
     options.beacon.clear();
+    options.security.trust_network = true;
     options.dscp = static_cast<std::uint8_t>(number_at(given["dscp"], 0));
     if (const std::string& folder = given["keys"].at(0); !folder.empty()) {
         const auto key = load_secret_key(folder + '/' + given["host"].at(0));
@@ -183,8 +184,8 @@ void run_lan_worker(const std::vector<std::string>& arguments) {
     const auto timing = find_timing(given["profile"].at(0));
     if (!timing) throw Failed("unknown profile " + given["profile"].at(0));
     Coordinator coordinator{{.component = "host-" + given["host"].at(0), .beacon = ""}};
-    auto group =
-        coordinator.join_group("bench", "lan", {.timing = *timing}, read_lan_options(given));
+    auto group = coordinator.join_group("bench", "lan", {.size = 3, .timing = *timing},
+                                        read_lan_options(given));
     if (!group) throw Failed(group.error().message);
     LanWorker worker(*group, given);
     WorkerLines lines;

@@ -3,6 +3,7 @@
 
 Exits with 1 if a test fails that CORRECTED does not list, or if a listed test does not fail."""
 
+import os
 import shutil
 import subprocess
 import sys
@@ -53,8 +54,10 @@ def failures_of(suite: str) -> set[str]:
     """Runs one folder of tests, and returns the names of those that failed."""
     report = TREE / f"build/{suite}.xml"
     report.unlink(missing_ok=True)
+    # The tutorial runs relays on a LAN without keys, so it needs that upgrade step.
+    upgrade_steps = {"QUORATE_TRUST_NETWORK": "1"} if suite == "tutorial" else {}
     subprocess.run(["ctest", "--test-dir", BUILD / "tests" / suite, *SUITES[suite], "-j", "6", "--output-on-failure",
-                    "--output-junit", report])
+                    "--output-junit", report], env={**os.environ, **upgrade_steps})
     tests = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
     if not tests:
         sys.exit(f"tests/{suite} of {VERSION} has no tests in this build: run script/bootstrap")

@@ -30,7 +30,7 @@ protected:
     }
     std::string options(std::size_t host, int port) const {
         return "--group test.A --beacon off --json --election-min-ms 800 --election-max-ms 1000 "
-               "--peer-timeout-ms 4000 --seed tcp://" +
+               "--size 3 --trust-network --peer-timeout-ms 4000 --seed tcp://" +
                network_->address(1) + ":5600 --listen tcp://" + network_->address(host) + ':' +
                std::to_string(port) + ' ';
     }

@@ -61,7 +61,8 @@ TEST_F(RunDeadline, RunAndDoctorWarnIfTheLeaseDeadlineCannotBeEnforced) {
             "ip address del 127.0.0.1/8 dev lo; exec prlimit --rtprio=0 " +
             without_capabilities + "$quorate " + command + "'");
     };
-    Process run(without_localhost("run $alone --listen tcp://10.99.0.1:0 -- sleep 60"));
+    Process run(
+        without_localhost("run $alone --trust-network --listen tcp://10.99.0.1:0 -- sleep 60"));
     EXPECT_FALSE(program_event(run, "active").is_null());
     EXPECT_TRUE(run.await_error("can outlive its lease"));
     Process doctor(without_localhost("doctor $alone --listen tcp://10.99.0.1:0"));

@@ -30,10 +30,12 @@ protected:
                 GetParam(),
                 "--beacon-interface",
                 interface,
+                "--size=2",
+                "--trust-network",
                 "--json"};
     }
     std::unique_ptr<Process> member(std::size_t host, const std::string& interface) const {
-        Arguments arguments{"member", "--group", "test.A", "--size", "2"};
+        Arguments arguments{"member", "--group", "test.A"};
         const Arguments more = options(host, interface);
         arguments.insert(arguments.end(), more.begin(), more.end());
         return std::make_unique<Process>(arguments, network_->space(host));
@@ -148,8 +150,8 @@ TEST_P(OneHost, a_member_whose_interface_comes_up_later_is_found_then) {
 TEST_P(OneHost, members_meet_on_the_interface_that_they_listen_on) {
     const auto member_on_cable = [&](std::size_t host) {
         return std::make_unique<Process>(
-            Arguments{"member", "--group", "test.A", "--size", "2", "--json", "--listen",
-                      "tcp://" + network_->cable_address(host) + ":5600", "--beacon",
+            Arguments{"member", "--group", "test.A", "--size", "2", "--trust-network", "--json",
+                      "--listen", "tcp://" + network_->cable_address(host) + ":5600", "--beacon",
                       "[ff02::7:7]:17670"},
             network_->space(host));
     };

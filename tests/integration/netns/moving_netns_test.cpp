@@ -25,7 +25,7 @@ protected:
     Member& start(Arguments options, const Arguments& more = {}) {
         const std::size_t host = members_.size();
         options.insert(options.end(), more.begin(), more.end());
-        options.insert(options.end(), {"--log", "info"});
+        options.insert(options.end(), {"--trust-network", "--log", "info"});
         members_.push_back(std::make_unique<Member>(
             "m" + std::to_string(host), blackbox::calm_timing(options), network_->space(host)));
         watch_.add(*members_.back());
@@ -148,7 +148,8 @@ TEST_F(MovingHosts, keeps_an_address_that_is_in_use_or_explicitly_advertised) {
     ASSERT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
     // The next two members have no connections, because no member runs at their seed address.
     const auto lonely = [&](Arguments more) {
-        more.insert(more.end(), {"--size", "1", "--log", "info", "--seed", at(address(2, 1))});
+        more.insert(more.end(), {"--size", "1", "--trust-network", "--log", "info", "--seed",
+                                 at(address(2, 1))});
         return Member("alone", more, network_->space(1));
     };
     Member alone = lonely({"--listen", "tcp://*:5601"});
@@ -166,9 +167,10 @@ TEST_F(MovingHosts, keeps_an_address_that_is_in_use_or_explicitly_advertised) {
 }
 
 TEST_F(MovingHosts, a_program_started_after_an_address_change_receives_the_new_endpoint) {
-    blackbox::Process run({"run", "--group", "test.A", "--size", "1", "--beacon", "off", "--listen",
-                           "tcp://*:5600", "--", "sh", "-c", "echo at $QUORATE_ENDPOINT >&2"},
-                          network_->space(0));
+    blackbox::Process run(
+        {"run", "--group", "test.A", "--size", "1", "--beacon", "off", "--listen", "tcp://*:5600",
+         "--trust-network", "--", "sh", "-c", "echo at $QUORATE_ENDPOINT >&2"},
+        network_->space(0));
     ASSERT_TRUE(run.await_error("at " + at(address(0, 1))));
     take_address(0);
     give_address(0, 77);
@@ -243,8 +245,9 @@ TEST_F(FloatingAddress, IsNotAdvertisedAtStartupIfItHasA32BitPrefix) {
     ip(0, "address del " + own_ + "/24 dev cable");
     ip(0, "address add " + floating_ + "/32 dev cable");
     ip(0, "address add " + own_ + "/24 dev cable");
-    EXPECT_EQ(start({"--listen", "tcp://*:5600", "--beacon-interface", "cable"}).endpoint,
-              at(own_));
+    EXPECT_EQ(
+        start({"--size", "3", "--listen", "tcp://*:5600", "--beacon-interface", "cable"}).endpoint,
+        at(own_));
 }
 
 // An IPsec client gets a /32 address, which looks like a floating one. The peer has no route to the

@@ -49,8 +49,8 @@ protected:
             Process::Program{.path = "/usr/bin/env", .arguments = std::move(all)});
     }
     std::unique_ptr<Process> member(std::size_t host, const Arguments& more) const {
-        Arguments arguments{"member", "--group",  "test.A", "--size",
-                            "2",      "--beacon", "off",    "--json"};
+        Arguments arguments{"member",          "--group=test.A", "--size=2",
+                            "--trust-network", "--beacon=off",   "--json"};
         arguments.insert(arguments.end(), more.begin(), more.end());
         return run(host, arguments);
     }

@@ -26,7 +26,7 @@ protected:
         if (const auto why = Network::why_not()) GTEST_SKIP() << *why;
         network_ = std::make_unique<Network>(five);
         for (std::size_t host = 0; host < five; ++host) {
-            const Arguments options{"--size",   "5",
+            const Arguments options{"--size=5", "--trust-network",
                                     "--listen", "tcp://" + network_->address(host) + ":5600",
                                     "--seed",   "tcp://" + network_->address(0) + ":5600"};
             members_.push_back(std::make_unique<Member>("m" + std::to_string(host), options,

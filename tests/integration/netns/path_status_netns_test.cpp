@@ -47,16 +47,16 @@ protected:
     /// Starts a member with timeouts long enough not to expire on a loaded machine.
     void start(std::size_t host, Arguments arguments) {
         arguments.insert(arguments.begin(),
-                         {"member", "--group", "test.A", "--json", "--log", "net=warning", "--name",
-                          "m" + std::to_string(host), "--election-min-ms", "1000",
-                          "--election-max-ms", "2000", "--peer-timeout-ms", "30000"});
+                         {"member", "--group", "test.A", "--trust-network", "--json", "--log",
+                          "net=warning", "--name", "m" + std::to_string(host), "--election-min-ms",
+                          "1000", "--election-max-ms", "2000", "--peer-timeout-ms", "30000"});
         members_.push_back(std::make_unique<Process>(arguments, network_->space(host)));
     }
     /// Starts three members on the routed network, of which m0 will lead.
     void start_three() {
         for (const std::size_t host : {0U, 1U, 2U}) {
-            start(host, {"--listen", routed(host), "--seed", routed(0), "--beacon", "off",
-                         "--priority", host == 0 ? "1" : "0"});
+            start(host, {"--size", "3", "--listen", routed(host), "--seed", routed(0), "--beacon",
+                         "off", "--priority", host == 0 ? "1" : "0"});
         }
         for (const auto& member : members_) ASSERT_FALSE(member->await_event("joined").is_null());
     }

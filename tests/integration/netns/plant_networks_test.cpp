@@ -129,8 +129,9 @@ TEST_F(PlantNetworks, StandbyPairStaysActiveWhileLossyLansFailInTurn) {
         const std::size_t host = members.size();
         arguments.insert(
             arguments.begin() + 1,
-            {"--group=plant.A", "--json", "--profile=wan", "--beacon=off",
-             "--listen=tcp://0.0.0.0:5600", "--advertise=" + Lans::endpoint(host, 0),
+            {"--group=plant.A", "--size=3", "--trust-network", "--json", "--profile=wan",
+             "--beacon=off", "--listen=tcp://0.0.0.0:5600",
+             "--advertise=" + Lans::endpoint(host, 0),
              "--also-advertise=" + Lans::endpoint(host, 1), "--seed=" + Lans::endpoint(0, 0)});
         return members.emplace_back(arguments, network.space(host));
     };

@@ -25,9 +25,9 @@ protected:
         for (std::size_t host = 0; host < three; ++host) {
             members_[host] = std::make_unique<Member>(
                 "m" + std::to_string(host),
-                blackbox::Arguments{"--size", "3", "--refound-after-ms", "1000", "--listen",
-                                    "tcp://" + network_->address(host) + ":5600", "--seed",
-                                    "tcp://" + network_->address(0) + ":5600"},
+                blackbox::Arguments{"--size", "3", "--trust-network", "--refound-after-ms", "1000",
+                                    "--listen", "tcp://" + network_->address(host) + ":5600",
+                                    "--seed", "tcp://" + network_->address(0) + ":5600"},
                 network_->space(host));
             watch_.add(*members_[host]);
         }

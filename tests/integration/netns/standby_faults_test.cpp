@@ -198,7 +198,8 @@ private:
         (void)!std::system(("cat /dev/zero >" + filler + " 2>/dev/null").c_str());
         Process writer = plant_.run(
             host, "'" QUORATE_EXECUTABLE
-                  "' member --group plant.A --role observer --beacon off --listen tcp://" +
+                  "' member --group plant.A --role observer --trust-network --beacon off "
+                  "--listen tcp://" +
                       plant_.network().address(host) + ":0 --seed " + plant_.endpoint(host) +
                       " >/dev/null");
         Plant::await("a full disk", [&] {

@@ -62,6 +62,7 @@ TEST_F(ForkedChild, InheritsTheApplicationsSocketsAndFilesButNotTheLibrarys) {
     Coordinator durable({.beacon = "127.255.255.255:" + std::to_string(20000 + getpid() % 10000)});
     MemberOptions options = CoordinatorOptions{.listen = "tcp://*:0", .beacon = ""}.member();
     options.data_dir = data.path();
+    options.security.trust_network = true;
     GroupSpec spec = spec_of(1);
     ASSERT_TRUE(durable.join_group("with", "beacon", spec));
     spec.durable = true;
