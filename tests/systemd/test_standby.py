@@ -68,10 +68,11 @@ def test_pair_is_commissioned_with_keys(plant):
             shutil.copy(machine.path("/etc/quorate/pump.key.pub"), other.path(f"/etc/quorate/keys/{machine.name}.pub"))
         if machine is not plant.anna:
             shutil.copy(plant.anna.path("/etc/quorate/pump.token"), machine.path("/etc/quorate"))
-        keys = guide.block("key = /run/credentials" if machine is plant.third else "key = /etc/quorate")
-        options = guide.block("size = 3\nname = anna").replace("anna", machine.name) + keys
+        options = guide.block("size = 3\nname = anna").replace("anna", machine.name)
         if machine is plant.third:
-            options += guide.block("tie-breaker = true")
+            options = options.removesuffix("key = /etc/quorate/pump.key\n") + guide.block("tie-breaker = true")
+        token = "token-file = /run/credentials" if machine is plant.third else "token-file = /etc/quorate"
+        options += next(line for line in guide.block(token).splitlines(keepends=True) if line.startswith(token))
         machine.write("/etc/quorate/pump.conf", f"{options}metrics = {machine.address}:9464\n{SLOW_TIMING}")
     for machine in plant.controllers:
         machine.write("/etc/pump.set-point", "40")

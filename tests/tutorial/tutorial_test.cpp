@@ -221,7 +221,7 @@ TEST_F(TutorialOnTwoHosts, forms_a_group) {
     follow(2);
 }
 
-TEST_F(TutorialOnTwoHosts, enables_encryption) {
+TEST_F(TutorialOnTwoHosts, passes_the_doctor_and_meets_through_a_seed) {
     follow(3);
 }
 
@@ -229,7 +229,7 @@ TEST_F(TutorialOnTwoHosts, forms_a_group_in_python) {
     follow_in_python(2);
 }
 
-TEST_F(TutorialOnTwoHosts, enables_encryption_in_python) {
+TEST_F(TutorialOnTwoHosts, meets_through_a_seed_in_python) {
     follow_in_python(3);
 }
 
@@ -259,8 +259,9 @@ TEST_F(TutorialOnTwoHosts, three_groups_share_one_port_and_the_status_page_shows
         "page['health'] == 'good' and [m['condition'] for m in page['members']] == ['well'] * 2 "
         "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]"));
     for (const std::string group : {"line.7", "feeder.A", "plant.A"}) {
-        run("quorate members --timeout-ms 20000 --connect tcp://10.98.0.2:5600 --group " + group +
-            " | grep anna");
+        run("quorate members --timeout-ms 20000 --key anna.key --authorized-keys keys "
+            "--connect tcp://10.98.0.2:5600 --group " +
+            group + " | grep anna");
     }
     end("bert");
     await_on_the_page("page['headline'] == 'No quorum'");
