@@ -52,7 +52,14 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(${PROJECT_SOURCE_DIR}/packaging/changelog.Debian.in ${folder}/changelog.Debian @ONLY)
 configure_file(${PROJECT_SOURCE_DIR}/CHANGELOG.md ${folder}/changelog COPYONLY)
-foreach(text IN ITEMS changelog changelog.Debian)
+# apt-listchanges shows NEWS.Debian before an upgrade, and the command's postinst prints the same notice after it.
+file(READ ${PROJECT_SOURCE_DIR}/CHANGELOG.md changelog)
+if(NOT changelog MATCHES "<!-- notice[^\n]*-->\n(.*)\n<!-- end of notice -->")
+  message(FATAL_ERROR "CHANGELOG.md lacks the comments that mark the packages' upgrade notice")
+endif()
+string(REGEX REPLACE "([^\n]+)" "  \\1" notice "${CMAKE_MATCH_1}")
+configure_file(${PROJECT_SOURCE_DIR}/packaging/NEWS.Debian.in ${folder}/NEWS.Debian @ONLY)
+foreach(text IN ITEMS changelog changelog.Debian NEWS.Debian)
   execute_process(COMMAND gzip -9nc ${folder}/${text} OUTPUT_FILE ${folder}/${text}.gz COMMAND_ERROR_IS_FATAL ANY)
 endforeach()
 
@@ -88,6 +95,7 @@ actions at an agreed time.
 
 ${what}")
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/copyright ${folder}/changelog.gz ${folder}/changelog.Debian.gz
+                ${folder}/NEWS.Debian.gz
           DESTINATION share/doc/${name} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endmacro()
 set(CPACK_COMPONENTS_ALL "")
@@ -104,6 +112,8 @@ quorate_package(command quorate net "Raft-based coordination for real-time compo
 install(DIRECTORY DESTINATION /etc/quorate/keys COMPONENT command EXCLUDE_FROM_ALL)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/command/needrestart.conf DESTINATION /etc/needrestart/conf.d
         RENAME quorate.conf COMPONENT command EXCLUDE_FROM_ALL)
+# The postinst cannot read /usr/share/doc, which small systems omit.
+install(FILES ${folder}/NEWS.Debian DESTINATION share/quorate RENAME upgrade-notice COMPONENT command EXCLUDE_FROM_ALL)
 set(CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/command/)
 set(same_version "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")

@@ -18,7 +18,12 @@ touch "$root/var/lib/dpkg/status"
 in_root() { dpkg --root="$root" --force-depends --force-script-chrootless "$@"; }
 files() { (cd "$root" && find . -path ./var/lib/dpkg -prune -o ! -type d -print | sort); }
 before=$(files)
-in_root --install "$room"/packed/*.deb
+in_root --install "$room"/packed/*.deb >"$room/install.log"
+
+# Check that an upgrade from 0.4.0 shows the notice, and that a first installation does not.
+if grep -e --trust-network "$room/install.log"; then exit 1; fi
+DPKG_ROOT=$root "$root/var/lib/dpkg/info/quorate.postinst" configure 0.4.0-1 | grep -e --trust-network
+zgrep -e --trust-network "$root/usr/share/doc/quorate/NEWS.Debian.gz"
 
 libdir=$(dirname "$(find "$root/usr" -name 'libquorate.so.0.4')")
 export LD_LIBRARY_PATH="$libdir" PKG_CONFIG_PATH="$libdir/pkgconfig"
