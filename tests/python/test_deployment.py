@@ -132,11 +132,13 @@ def test_the_commands_exit_with_64_and_name_both_remedies(tmp_path, command, pro
 
 
 @pytest.mark.parametrize("lines, failed", [("", {"trust", "size"}), ("size = 3", {"trust"}),
-                                           ("trust-network = true", {"size"}), ("pair = true\ntrust-network = true", set())])
+                                           ("trust-network = true", {"size"}),
+                                           ("pair = true\ntrust-network = true", set())])
 def test_the_doctor_checks_a_configuration_file(tmp_path, lines, failed):
     (tmp_path / "conf").write_text(f"group = plant.A\nbeacon = off\nlisten = {LAN}\n{lines}\n")
     ended = run("doctor", "--json", "--config", tmp_path / "conf")
-    assert {each["check"] for each in map(json.loads, ended.stdout.splitlines()) if each["verdict"] == "failed"} == failed
+    findings = map(json.loads, ended.stdout.splitlines())
+    assert {each["check"] for each in findings if each["verdict"] == "failed"} == failed
     assert ended.returncode == bool(failed)
 
 

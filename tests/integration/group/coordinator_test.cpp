@@ -99,7 +99,7 @@ TEST(Coordinator, says_what_is_wrong_with_arguments) {
     Coordinator coordinator{alone()};
     EXPECT_EQ(coordinator.join_group("no room", "A").error().code, ErrorCode::bad_argument);
     EXPECT_EQ(coordinator.join_group("room", "").error().code, ErrorCode::bad_argument);
-    EXPECT_EQ(coordinator.join_group("room", "A", {.size = 0}).error().code,
+    EXPECT_EQ(coordinator.join_group("room", "A", {.size = 1001}).error().code,
               ErrorCode::bad_argument);
     EXPECT_EQ(coordinator.join_group("room", "A", {}, {.listen = "nonsense"}).error().code,
               ErrorCode::bad_argument);
@@ -120,7 +120,7 @@ TEST(CoordinatorDeathTest, using_a_group_that_was_not_joined_stops_with_the_reas
     EXPECT_DEATH(
         {
             Coordinator coordinator{alone()};
-            Group& group = coordinator.join_group("room", "A", {.size = 0});
+            Group& group = coordinator.join_group("room", "A", {.size = 1001});
             (void)group;
         },
         "size");

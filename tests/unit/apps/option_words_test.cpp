@@ -13,8 +13,8 @@ TEST(OptionWords, TranslateFieldNamesToCommandLineOptions) {
               "choose another port with --listen");
     EXPECT_EQ(translate_option_names("MemberOptions::beacon_interface, MemberOptions::beacon"),
               "--beacon-interface, --beacon");
-    EXPECT_EQ(translate_option_names(find_problem(GroupSpec{.size = 0})->message),
-              "--size (0) must be 1 to 1000");
+    EXPECT_EQ(translate_option_names(find_problem(GroupSpec{.size = 1001})->message),
+              "--size (1001) must be 1 to 1000");
     EXPECT_EQ(translate_option_names(""), "");
 }
 

@@ -24,7 +24,7 @@ inline MemberRecord record(std::uint64_t number, Role role = Role::member) {
 }
 
 /// An incarnation founded by members 1 to `members`.
-inline Founding founded_by(std::uint32_t members, GroupSpec spec = {}) {
+inline Founding founded_by(std::uint32_t members, GroupSpec spec = {.size = 3}) {
     Founding founding{IncarnationId{3, 1}, 1'700'000'000, spec, {}};
     for (std::uint32_t i = 1; i <= members; ++i) founding.roster.push_back(record(i));
     return founding;

@@ -95,16 +95,17 @@ TEST(Hello, ArrivesAsItWasSent) {
 }
 
 TEST(Hello, OfSomebodyOutsideKnowsNoIncarnation) {
-    const HelloReply reply = sent_and_received(HelloReply{introduction(), {}, {}, 43, {}});
+    const HelloReply reply = sent_and_received(HelloReply{introduction(), {}, {.size = 3}, 43, {}});
     expect_same(reply.standing, Standing{});
-    EXPECT_EQ(reply.spec, GroupSpec{.max_voters = 7})
+    EXPECT_EQ(reply.spec, (GroupSpec{.size = 3, .max_voters = 7}))
         << "older members must read their own default";
     EXPECT_TRUE(reply.contacts.empty());
     Standing in_company;
     in_company.company = true;
     in_company.uptime_ms = 7;
-    expect_same(sent_and_received(HelloReply{introduction(), in_company, {}, 43, {}}).standing,
-                in_company);
+    expect_same(
+        sent_and_received(HelloReply{introduction(), in_company, {.size = 3}, 43, {}}).standing,
+        in_company);
 }
 
 TEST(Hello, TellsASpecThatThisVersionDoesNotKnow) {
@@ -113,6 +114,10 @@ TEST(Hello, TellsASpecThatThisVersionDoesNotKnow) {
     other.kind = Kind::default_kind;
     EXPECT_EQ(sent_and_received(JoinRequest{introduction(), other, 44}).spec, other)
         << "so that it can be refused with a sentence";
+}
+
+TEST(JoinRequest, MarksATieBreaker) {
+    EXPECT_TRUE(sent_and_received(JoinRequest{introduction(), spec(), 44, true}).tie_breaker);
 }
 
 TEST(Founding, ArrivesAsItWasSent) {

@@ -230,7 +230,7 @@ inline std::vector<Body> all_bodies() {
         FoundingAck{IncarnationId{9, 9}, true, true, 1'700'000'001, introduction(),
                     base::Nanos(13)},
         FoundingDone{founding(), true},
-        JoinRequest{introduction(), spec(), 44, true},
+        JoinRequest{introduction(), spec(), 44},
         JoinReply{JoinReply::Answer::refused, member(3), "tcp://10.0.0.3:1", "--size differs", 44},
         Proposals{{{45, Payload("a command")}}},
         Proposals{{{45, Payload("a command")}, {46, Payload("another")}}},
