@@ -318,6 +318,7 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
     const std::vector<std::string> words = take_words(options, described);
+    if (const auto problem = find_password_option(options)) return BadUsage{*problem};
     const auto check_all = [&](const po::variables_map& map) {
         if (name == "maintenance") return check_maintenance(map, words);
         if (!words.empty() && words.front() == "copy") return check_copy(map, words);

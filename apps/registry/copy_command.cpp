@@ -61,13 +61,9 @@ std::vector<std::string> logins_in(const po::variables_map& map, const std::stri
                                    const char* variable) {
     std::vector<std::string> logins;
     if (map.count(option) > 0) {
-        std::istringstream given(map[option].as<std::string>());
-        read_logins(given, "--" + option, logins);
-    }
-    if (map.count(option + "-file") > 0) {
-        const auto& name = map[option + "-file"].as<std::string>();
+        const auto& name = map[option].as<std::string>();
         std::ifstream file(name, std::ios::binary);
-        read_logins(file, "--" + option + "-file " + name, logins);
+        read_logins(file, "--" + option + ' ' + name, logins);
     }
     const char* value = std::getenv(variable);
     if (logins.empty() && value != nullptr && *value != '\0') {
@@ -136,20 +132,30 @@ void add_copy_options(po::options_description& described) {
         ("follow", po::bool_switch(), "keep copying changes until SIGINT or SIGTERM, then make a final pass")
         ("from-auth-file", text(), "file with credentials for FROM, one USER:PASSWORD per line\n(default: $QUORATE_FROM_AUTH)")
         ("to-auth-file", text(), "file with credentials for TO, one USER:PASSWORD per line\n(default: $QUORATE_TO_AUTH)")
-        ("from-auth", text(), "USER:PASSWORD for FROM; visible to other users in the process list")
-        ("to-auth", text(), "USER:PASSWORD for TO; visible to other users in the process list")
         ("map", po::value<std::vector<std::string>>(), "replace an identity in ACLs, as SCHEME:ID=SCHEME:ID; may be repeated")
         ("patience-ms", text()->default_value(std::to_string(usual.patience.count())), "fail if FROM or TO is unreachable for this many ms, 0 to 4294967295; --follow has no limit once both have been reached")
         ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "if TO is Apache ZooKeeper, how many times copy may increment a node's version or sequence counter to match FROM, 0 to 4294967295");
     // clang-format on
 }
 
+std::optional<std::string> find_password_option(const std::vector<std::string>& options) {
+    for (const std::string& option : options) {
+        const std::string name = option.substr(0, option.find('='));
+        if (name != "--from-auth" && name != "--to-auth") continue;
+        return "unknown option " + name +
+               ": other users could read the password in the process list, so use " + name +
+               "-file FILE or set " +
+               (name == "--to-auth" ? "QUORATE_TO_AUTH" : "QUORATE_FROM_AUTH");
+    }
+    return std::nullopt;
+}
+
 CopyCommandOptions take_copy_options(const po::variables_map& map,
                                      const std::vector<std::string>& words) {
     CopyCommandOptions options;
     CopyOptions& copy = options.copy;
-    copy.from = {words.at(1), logins_in(map, "from-auth", "QUORATE_FROM_AUTH")};
-    copy.to = {words.at(2), logins_in(map, "to-auth", "QUORATE_TO_AUTH")};
+    copy.from = {words.at(1), logins_in(map, "from-auth-file", "QUORATE_FROM_AUTH")};
+    copy.to = {words.at(2), logins_in(map, "to-auth-file", "QUORATE_TO_AUTH")};
     if (words.size() > 3) copy.path = words[3];
     if (map.count("map") > 0) {
         for (const std::string& text : map["map"].as<std::vector<std::string>>()) {

@@ -6,7 +6,8 @@ import sys
 
 import servers
 import wire
-from moving import ALL, AS_SUPER, READ, SEQUENTIAL, TIMES, WRITTEN, Running, Tree, assert_same, copy, digest, named_in
+from moving import (ALL, AS_SUPER, READ, SEQUENTIAL, TIMES, WRITTEN, Running, Tree, assert_same, copy, digest,
+                    file_with, named_in)
 from servers import await_that
 
 LONGEST_REQUEST = 1_048_575
@@ -100,8 +101,8 @@ def test_dry_run_predicts_changes_that_acls_deny(old: Tree, new: Tree) -> None:
         for name, acl in (("/locked", locked), ("/network", by_network)):
             for path in ("", "/set", "/relisted", "/removed", "/counted"):
                 source.make(top + name + path, acl=acl)
-        words = (source.address, target.address, top, "--trim", "--from-auth", "super:test")
-        copy(*words, "--to-auth", "super:test")
+        words = (source.address, target.address, top, "--trim", "--from-auth-file", file_with("super:test"))
+        copy(*words, "--to-auth-file", file_with("super:test"))
         for name in ("/locked", "/network"):
             source.make(top + name + "/made")
             source.set(top + name + "/set", b"1")

@@ -30,9 +30,19 @@ except ImportError:
     servers.skip("kazoo isn't there: apt-get install python3-kazoo")
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/how-to/moving.md"
-AS_SUPER = ("--from-auth", "super:test", "--to-auth", "super:test")
+LOGINS = tempfile.TemporaryDirectory(prefix="zookeeper_")
 EPHEMERAL, SEQUENTIAL = 1, 2
 READ, ADMIN, ALL = 1, 16, 31
+
+
+def file_with(login):
+    """Returns the name of a file that holds `login`, as USER:PASSWORD."""
+    file = pathlib.Path(LOGINS.name, login)
+    file.write_text(login + "\n")
+    return str(file)
+
+
+AS_SUPER = ("--from-auth-file", file_with("super:test"), "--to-auth-file", file_with("super:test"))
 
 
 def digest(login):
@@ -321,7 +331,8 @@ def test_copied_acls_do_not_lock_out_the_copier(old, new):
         old.make("/guarded/fixed/item-", b"", [(READ, "world", "anyone")], SEQUENTIAL)
     old.remove("/guarded/fixed/item-0000000000")
     logins = {**os.environ, "QUORATE_FROM_AUTH": "ann:secret", "QUORATE_TO_AUTH": "ann:secret"}
-    output = copy(old.address, new.address, "/guarded", "--from-auth", "ann:wrong", status=1, env=logins)
+    output = copy(old.address, new.address, "/guarded", "--from-auth-file", file_with("ann:wrong"), status=1,
+                  env=logins)
     assert "cannot read the znode" in output
     for change in (lambda: None, lambda: (old.set("/guarded", b"2"), old.make("/guarded/more"))):
         change()
@@ -365,7 +376,7 @@ def test_leaves_target_nodes_intact_if_access_is_denied(old, new):
         tree.make("/own")
         tree.make("/own/hidden", acl=[(ALL, "digest", digest("ann:secret")), (READ, "world", "anyone")])
     new.remove(new.make("/own/once"))
-    copy(old.address, new.address, "/own", "--to-auth", "super:test", status=1)
+    copy(old.address, new.address, "/own", "--to-auth-file", file_with("super:test"), status=1)
     assert new.get("/own/hidden")
 
     new.make("/own/only", acl=[(READ | ADMIN, "world", "anyone")])
@@ -408,7 +419,7 @@ def test_resumes_after_lost_connections_and_a_kill(old, new):
             last = old.make(f"/broken/{i}/item-", b"x", mode=SEQUENTIAL)
         old.remove(last)
     wanted = old.dump("/broken")
-    login = ("--to-auth", "copier:secret")
+    login = ("--to-auth-file", file_with("copier:secret"))
 
     def lose_session(request):
         """Zeroes the password in a connect request, so that the server reports an expired session."""

@@ -59,8 +59,11 @@ TEST(RegistryOptions, CopyParsesAndValidatesItsOwnOptions) {
     EXPECT_EQ(refusal_of({"copy", "old:1", "new:2"}), "--connect does not apply to copy");
     EXPECT_EQ(refusal({"web"}), R"(invalid path "web": a path must begin with /)");
     EXPECT_EQ(refusal({"--follow", "--dry-run"}), "--dry-run cannot be combined with --follow");
-    EXPECT_EQ(refusal({"--to-auth", "secret"}),
-              "--to-auth has an invalid line: expected USER:PASSWORD");
+    EXPECT_TRUE(refusal({"--to-auth", "ann:secret"})
+                    .ends_with("use --to-auth-file FILE or set QUORATE_TO_AUTH"));
+    EXPECT_EQ(refusal({"--from-auth=ann:secret"}),
+              "unknown option --from-auth: other users could read the password in the process "
+              "list, so use --from-auth-file FILE or set QUORATE_FROM_AUTH");
     EXPECT_TRUE(refusal({"--from-auth-file", "/"})
                     .ends_with("cannot be read, or contains no USER:PASSWORD line"));
     EXPECT_TRUE(refusal({"--map", "sasl:ann"}).starts_with("--map must be SCHEME:ID=SCHEME:ID"));
