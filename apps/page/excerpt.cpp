@@ -26,14 +26,15 @@ std::string order_of(std::string path) {
     return path;
 }
 
-Json describe_node(const InspectedNode& node) {
+Json describe_node(const InspectedNode& node, bool hides_data) {
+    const std::size_t bytes = hides_data ? 0 : node.data.size();
     const bool is_root = node.path == "/";
     return {{"path", as_text(node.path)},
             {"name", as_text(node.path.substr(node.path.rfind('/') + 1), shown_data)},
             {"depth", is_root ? 0 : std::ranges::count(node.path, '/')},
-            {"data", node.withheld ? Json() : Json(as_text(node.data, shown_data))},
-            {"bytes", node.data.size()},
-            {"cut", node.data.size() > shown_data},
+            {"data", node.withheld || hides_data ? Json() : Json(as_text(node.data, shown_data))},
+            {"bytes", bytes},
+            {"cut", bytes > shown_data},
             {"version", node.version},
             {"ephemeral", node.ephemeral},
             {"children", node.children}};
@@ -47,12 +48,14 @@ bool is_whole(const std::vector<InspectedNode>& nodes) {
 
 }  // namespace
 
-Result<Excerpt> read_excerpt(Inspector& inspector, const std::function<bool()>& goes_on) {
+Result<Excerpt> read_excerpt(Inspector& inspector, bool hides_data,
+                             const std::function<bool()>& goes_on) {
     const auto whole = inspector.registry("/", all_levels, one_answer);
     if (!whole) return whole.error();
     Excerpt excerpt{Json::array(), whole->changed_at};
     if (whole->nodes.size() <= most_nodes && is_whole(whole->nodes)) {
-        for (const InspectedNode& node : whole->nodes) excerpt.nodes.push_back(describe_node(node));
+        for (const InspectedNode& node : whole->nodes)
+            excerpt.nodes.push_back(describe_node(node, hides_data));
         return excerpt;
     }
     std::map<std::string, Json> read;
@@ -64,7 +67,7 @@ Result<Excerpt> read_excerpt(Inspector& inspector, const std::function<bool()>& 
         if (!family) return family.error();
         for (std::size_t i = 0; i < std::min(family->nodes.size(), 1 + most_children); ++i) {
             const InspectedNode& node = family->nodes[i];
-            read[order_of(node.path)] = describe_node(node);
+            read[order_of(node.path)] = describe_node(node, hides_data);
             if (i > 0 && node.children > 0) parents.push_back(node.path);
         }
     }

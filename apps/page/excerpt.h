@@ -17,7 +17,9 @@ struct Excerpt {
 };
 
 /// Reads the excerpt with at most a few dozen requests. Stops early if `goes_on` returns false.
-/// Returns the inspector's error if a request fails.
-Result<Excerpt> read_excerpt(Inspector& inspector, const std::function<bool()>& goes_on);
+/// Returns the inspector's error if a request fails. If `hides_data`, omits each node's data and
+/// its size.
+Result<Excerpt> read_excerpt(Inspector& inspector, bool hides_data,
+                             const std::function<bool()>& goes_on);
 
 }  // namespace quorate::apps::page

@@ -52,7 +52,7 @@ Json describe_election(const ElectionRecord& election) {
             {"took_us", in_us(election.took)}};
 }
 
-Json describe_poll(const PollRecord& poll) {
+Json describe_poll(const PollRecord& poll, bool hides_topic) {
     std::vector<PollBallot> sorted = poll.ballots;
     std::ranges::sort(sorted, {}, &PollBallot::voter_name);
     Json ballots = Json::array();
@@ -60,8 +60,10 @@ Json describe_poll(const PollRecord& poll) {
         ballots.push_back({{"name", name_of(ballot.voter_name, ballot.voter)},
                            {"answer", to_string(ballot.late ? PollAnswer::none : ballot.answer)}});
     }
+    const std::string topic =
+        as_text(poll.topic) + (poll.topic_bytes > poll.topic.size() ? "…" : "");
     return {{"poll", poll.poll.hex()},
-            {"topic", as_text(poll.topic) + (poll.topic_bytes > poll.topic.size() ? "…" : "")},
+            {"topic", hides_topic ? Json() : Json(topic)},
             {"requester", name_of(poll.requester_name, poll.requester)},
             {"kind", to_string(poll.kind)},
             {"opened_ms", poll.opened_ns / ns_per_ms},
@@ -191,10 +193,10 @@ Json History::describe() const {
         all["elections"].push_back(describe_election(*election));
     }
     for (const Poll* vote : polls_about(Subject::value)) {
-        all["votes"].push_back(describe_poll(vote->record));
+        all["votes"].push_back(describe_poll(vote->record, hides_topics_));
     }
     for (const Poll* poll : polls_about(Subject::action)) {
-        Json action = describe_poll(poll->record);
+        Json action = describe_poll(poll->record, hides_topics_);
         action["state"] = to_string(poll->fate());
         action["tolerance_us"] = in_us(poll->record.tolerance);
         action["members"] = Json::array();
@@ -228,21 +230,21 @@ std::vector<std::string> History::warnings(std::int64_t now_ms) const {
     for (const Poll* poll : polls_about(Subject::action)) {
         if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
         if (moment_ms(poll->record) < now_ms - warning_window_ms) break;
-        const std::string topic = '"' + as_text(poll->record.topic, 40) + '"';
+        const std::string action =
+            hides_topics_ ? "a timed action"
+                          : "the timed action \"" + as_text(poll->record.topic, 40) + '"';
         std::vector<std::string> late;
         for (const auto& [id, part] : poll->parts) {
             if (part.fate == ActionFate::missed) late.push_back(part.name);
         }
-        if (!late.empty())
-            sentences.push_back(some_of(late) + " missed the timed action " + topic + '.');
+        if (!late.empty()) sentences.push_back(some_of(late) + " missed " + action + '.');
         std::vector<std::string> off;
         for (const PollBallot& ballot : poll->record.ballots) {
             if (ballot.answer != PollAnswer::unsynchronised) continue;
             off.push_back(name_of(ballot.voter_name, ballot.voter));
         }
         if (!off.empty()) {
-            sentences.push_back(some_of(off) + " automatically voted no on the timed action " +
-                                topic +
+            sentences.push_back(some_of(off) + " automatically voted no on " + action +
                                 ": the clock error is unknown or exceeds the tolerance, or the "
                                 "action uses a different clock.");
         }

@@ -16,6 +16,9 @@ namespace quorate::apps::page {
 
 class History {
 public:
+    /// If `hides_topics`, neither describe() nor warnings() reveals a poll's topic.
+    explicit History(bool hides_topics = false) : hides_topics_(hides_topics) {}
+
     void take(const InspectedElections& response);
     /// Merges one member's polls. `is_latest` is true if that member has the most recent state.
     void take(const InspectedPolls& response, bool is_latest);
@@ -62,6 +65,7 @@ private:
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
 
+    bool hides_topics_;
     /// The best record of each election. The key is the winner (or the previous leader if there is
     /// no winner), the term and the outcome.
     std::map<std::tuple<MemberId, std::uint64_t, ElectionOutcome>, Election> elections_;

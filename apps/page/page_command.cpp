@@ -31,7 +31,7 @@ Result<> serve_page(const InspectCommandOptions& options) {
     page::Board board;
     const auto server = page::Server::start(options.page.address, board, options.page.access);
     if (!server) return server.error();
-    const page::Watch watch(options.inspector, board);
+    const page::Watch watch(options.inspector, board, options.page.shows_data);
     // If the URL cannot be printed, return success here: main() reports the write error.
     if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};
     while (poll(&signals, 1, -1) <= 0) {

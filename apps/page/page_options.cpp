@@ -53,13 +53,15 @@ void add_page_options(po::options_description& described) {
     // clang-format off
     described.add_options()
         ("listen", po::value<std::string>()->default_value(default_address), "address to serve the page on, as HOST:PORT; port 0 picks a free port")
+        ("show-data", po::bool_switch(), "show node data, topics and member properties to every visitor, even if the group has keys")
         ("allow-host", po::value<std::vector<std::string>>(), "also accept this name in the Host header, such as a reverse proxy's public name; repeatable")
         ("allow-embedding", po::value<std::vector<std::string>>(), "let this origin show the page in an iframe: http[s]://HOST[:PORT], self, or * for any site; repeatable");
     // clang-format on
 }
 
 PageOptions take_page_options(const po::variables_map& map) {
-    PageOptions options{.address = map["listen"].as<std::string>()};
+    PageOptions options{.address = map["listen"].as<std::string>(),
+                        .shows_data = map["show-data"].as<bool>()};
     for (const std::string& host : values_of(map, "allow-host")) {
         if (!is_host_and_port(host)) {
             throw Unusable{"invalid --allow-host " + quoted(host) +

@@ -11,6 +11,7 @@ namespace quorate::apps::page {
 struct PageOptions {
     std::string address = default_address;  ///< where the page is served, as HOST:PORT
     Access access = {};
+    bool shows_data = false;  ///< true if --show-data is given
 };
 
 /// Adds the options, including the page's own meaning of --listen, to `described`.

@@ -10,6 +10,7 @@
 #include "apps/page/findings.h"
 #include "apps/page/programs.h"
 #include "apps/page/text.h"
+#include "support/reserved_properties.h"
 
 namespace quorate::apps::page {
 
@@ -231,9 +232,12 @@ void find_risks(const View& view, bool has_actor, Findings& findings) {
         findings.warning("The leader does not hold the lease, so it must not act.");
 }
 
-Json describe_member(const MemberInfo& member, const char* condition, bool leads) {
+Json describe_member(const MemberInfo& member, const char* condition, bool leads, bool hides_data) {
     Json properties = Json::array();
     for (const Property& each : member.properties) {
+        if (hides_data && each.name != support::tie_breaker_property &&
+            each.name != support::program_property)
+            continue;
         properties.push_back({{"name", as_text(each.name)}, {"value", as_text(each.value)}});
     }
     return {{"id", member.id.hex()},
@@ -295,6 +299,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
     // second.
     Json now{{"updated_ms", now_ms / 1000 * 1000},
              {"group", as_text(group)},
+             {"data_hidden", hides_data_},
              {"live", best != nullptr},
              {"leader", nullptr},
              {"standby", is_standby_ ? describe_standby(std::nullopt) : Json()}};
@@ -311,7 +316,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             if (!why.empty()) findings.critical("", as_text(why, max_message_length));
         }
         for (const MemberInfo& each : members_) {
-            members.push_back(describe_member(each, "unknown", false));
+            members.push_back(describe_member(each, "unknown", false, hides_data_));
         }
     } else {
         const View view{samples, best->response->status};
@@ -325,7 +330,8 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             const bool leads = each.id == status.leader;
             const char* heard = view.why_no_answer(each).empty() ? "well" : "unreachable";
             const char* formed = each.alive ? heard : "silent";
-            members.push_back(describe_member(each, view.is_formed() ? formed : "waiting", leads));
+            members.push_back(
+                describe_member(each, view.is_formed() ? formed : "waiting", leads, hides_data_));
             add_program_of(each, status, members.back());
             if (const StatusSample* own = view.answer_of(each.id);
                 own != nullptr && own->response->status.clock_offset)
@@ -339,7 +345,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         const std::size_t missing = coordinated_ && in < status.size ? status.size - in : 0;
         remember(all, missing, now_ms);
         for (const Gone& each : gone_) {
-            members.push_back(describe_member(each.member, "gone", false));
+            members.push_back(describe_member(each.member, "gone", false, hides_data_));
             members.back()["gone_ms"] = each.since_ms;
             add_program_of(each.member, status, members.back());
         }

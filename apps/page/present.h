@@ -33,6 +33,9 @@ const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_
 
 class Present {
 public:
+    /// If `hides_data`, describe() omits the properties that the application has set.
+    explicit Present(bool hides_data = false) : hides_data_(hides_data) {}
+
     /// Returns the fields of the JSON object at /data, except those of the history and the
     /// registry. The first element of `samples` is for the endpoint that the user specified, or
     /// else for the member found by discovery. `warnings` is appended to the problems that are
@@ -52,6 +55,7 @@ private:
     void remember(const std::vector<MemberInfo>& members, std::size_t missing, std::int64_t now_ms);
     std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
 
+    bool hides_data_;
     std::vector<MemberInfo> members_;  ///< the group's members when a member last responded
     std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
     NetworkPaths paths_;

@@ -50,8 +50,13 @@ const char* find_why_no_registry(const StatusSample* source) {
 
 }  // namespace
 
-Watch::Watch(InspectorOptions first, Board& board)
-    : first_(std::move(first)), board_(board), group_(first_.group) {
+Watch::Watch(InspectorOptions first, Board& board, bool shows_data)
+    : first_(std::move(first)),
+      hides_data_(first_.security.enabled() && !shows_data),
+      board_(board),
+      present_(hides_data_),
+      group_(first_.group),
+      history_(hides_data_) {
     {
         const Lock lock(mutex_);
         show_no_registry("Not loaded yet.");
@@ -75,6 +80,8 @@ Watch::~Watch() {
 Result<std::unique_ptr<Inspector>> Watch::open(const std::string& endpoint) {
     InspectorOptions options = first_;
     options.endpoint = endpoint;
+    // The page matters most during an outage, and its banner reports a lost quorum.
+    options.stale = true;
     {
         const Lock lock(mutex_);
         options.group = group_;
@@ -252,7 +259,8 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
         return Done{};
     }
     lock.unlock();
-    auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
+    auto excerpt =
+        read_excerpt(*inspector, hides_data_, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
     // The excerpt truncates data, and may omit this node.
     const auto history = inspector->registry(standby::switchovers_path);

@@ -27,8 +27,8 @@ class Watch {
 public:
     /// Starts polling. `first` specifies an endpoint to query, or a group to discover. `board` must
     /// outlive this object. The constructor fills `board` with initial values, so it can be served
-    /// at once.
-    Watch(InspectorOptions first, Board& board);
+    /// at once. If `first` has a key, the board gets the application's data only if `shows_data`.
+    Watch(InspectorOptions first, Board& board, bool shows_data = false);
     /// Stops the threads, and waits for pending queries.
     ~Watch();
     Watch(const Watch&) = delete;
@@ -91,6 +91,8 @@ private:
     Result<std::unique_ptr<Inspector>> open(const std::string& endpoint);
 
     const InspectorOptions first_;
+    /// True if node data, topics and the application's properties must not reach `board_`.
+    const bool hides_data_;
     Board& board_;
     // Used only by `composer_` once that thread has started:
     Present present_;

@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+import subprocess
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import Any
 
 import pytest
 from pair import Pair
-from plant import PATIENCE, Plant, until
+from plant import PATIENCE, QUORATE, Plant, until
 from proxy import Nginx, documented_location
 
 webdriver = pytest.importorskip("selenium.webdriver")
@@ -285,3 +286,15 @@ def test_shows_the_browser_requirements_if_javascript_cannot_run(browser: Browse
     browser.driver.get(page.url)
     browser.shows("#headline", "All is well")
     assert browser.text("#verdict") == "All is well"
+
+
+def test_says_why_the_data_of_a_group_with_keys_is_hidden(browser: Browser, plant: Plant, tmp_path: Path) -> None:
+    subprocess.run([QUORATE, "keygen", tmp_path / "key"], check=True, capture_output=True)
+    keys = ("--key", str(tmp_path / "key"), "--authorized-keys", str(tmp_path))
+    [ada] = plant.start(["ada"], "--size", "1", *keys)
+    ada.ask("create /login swordfish")
+    ada.vote(ada.ask("request-vote majority 60000 swordfish")["poll"], "yes")
+    browser.driver.get(plant.page("--connect", ada.endpoint, *keys).url)
+    browser.shows("#registry", "login hidden")
+    browser.shows("#votes", "(topic hidden)")
+    browser.shows("#data-hidden:not([hidden])", "--show-data")

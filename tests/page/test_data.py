@@ -180,6 +180,26 @@ def test_needs_a_key_to_show_an_encrypted_group(plant: Plant, tmp_path: Path) ->
     page.shows(lambda data: conditions(data) == {"ada": "gone", "bob": "well", "cleo": "well"})
 
 
+def test_hides_the_data_of_a_group_with_keys_unless_asked_to_show_it(plant: Plant, tmp_path: Path) -> None:
+    subprocess.run([QUORATE, "keygen", tmp_path / "key"], check=True, capture_output=True)
+    keys = ("--key", str(tmp_path / "key"), "--authorized-keys", str(tmp_path))
+    [ada] = plant.start(["ada"], "--size", "1", *keys)
+    ada.ask("create /login secret-data")
+    ada.ask("set-property login secret-property")
+    ada.vote(ada.ask("request-vote majority 60000 secret-topic")["poll"], "yes")
+    ada.vote(ada.ask("request-action majority 1500 2000 secret-action")["poll"], "yes")
+
+    def data_of(*options: str) -> Json:
+        return plant.page("--connect", ada.endpoint, *keys, *options).shows(
+            lambda data: "/login" in nodes(data) and data["votes"] and data["actions"] and data["members"])
+    hidden, shown = data_of(), data_of("--show-data")
+    assert set(re.findall(r"secret-(\w+)", str(shown))) == {"data", "property", "topic", "action"}
+    assert "secret" not in str(hidden)
+    assert (hidden["data_hidden"], shown["data_hidden"]) == (True, False)
+    assert (nodes(hidden)["/login"]["data"], nodes(hidden)["/login"]["bytes"]) == (None, 0)
+    assert hidden["votes"][0]["topic"] is None
+
+
 def test_rejects_write_methods_unknown_paths_and_foreign_hosts(plant: Plant) -> None:
     plant.start(["ada"], "--size", "1")
     page = plant.page()

@@ -50,7 +50,7 @@ function entry(poll, [tone, word], ...rest) {
   const needed = poll.kind === "consensus" ? ", must be unanimous" : "";
   const count = `${poll.yes} yes, ${poll.no} no of ${poll.electorate}${needed}${poll.reason ? `; ${poll.reason}` : ""}`;
   return el("li.entry", {"data-key": poll.poll},
-            el("h3", el("bdi", poll.topic || "(no topic)"), " ", el(`span.badge.${tone}`, word)),
+            el("h3", el("bdi", poll.topic === null ? "(topic hidden)" : poll.topic || "(no topic)"), " ", el(`span.badge.${tone}`, word)),
             el("p.aside", `${moment(poll.opened_ms)} · requested by `, el("bdi", poll.requester), ` · ${count}`),
             rest);
 }

@@ -99,7 +99,7 @@ function panels(now) {
         isStandby);
   panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);
   panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, today);
-  panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry);
+  panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry, now.data_hidden);
   panel("paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
 }
 
@@ -114,6 +114,7 @@ function render() {
   document.body.dataset.standby = Boolean(now.standby);
   document.title = `${now.headline} · ${now.group || "Quorate"}`;
   document.getElementById("story").hidden = !now.story;
+  document.getElementById("data-hidden").hidden = !now.data_hidden;
   show("group", now.group);
   show("pulse", el("span.dot"), now.live ? `Live · ${moment(now.updated_ms)}` : "Not live");
   show("verdict", verdict(now));
