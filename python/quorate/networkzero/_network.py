@@ -97,6 +97,7 @@ def options() -> quorate.CoordinatorOptions:
             secret_key=setting("KEY") and quorate.load_secret_key(setting("KEY")),
             authorized_keys=setting("AUTHORIZED_KEYS"),
             token=setting("TOKEN_FILE") and quorate.load_token(setting("TOKEN_FILE")),
+            trust_network=True,  # like networkzero, find the other programs on the LAN without any configuration
         ),
         link_bytes=2 * LONGEST_MESSAGE,
         mailbox_events=1_000_000,
