@@ -135,7 +135,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     read_clock();
     last_turn_ = context_.time;
     next_deadline_ = context_.housekeeping_at = now();
-    timings_.started();
+    timings_.started(stored_ && !stored_->refusal && !stored_->remains);
     for (const std::string& seed : context_.options.member.seeds)
         peers_.add_target(seed, now(), true);
 }

@@ -92,6 +92,7 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
+    timings_.recovered(again.machine->spec().timing);
     armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions));
     if (stored.rebooted) armed_actions_.note_reboot();
     enter(std::make_unique<Raft>(raft_options(hold_off_.withhold_until()), context_.time,

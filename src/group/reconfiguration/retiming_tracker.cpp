@@ -40,9 +40,22 @@ bool is_retimed(const GroupState& group) {
     return retimed;
 }
 
-void RetimingTracker::started() {
+void RetimingTracker::started(bool has_state) {
     started_at_ = context_.time.raw;
+    if (adopts_timing()) {
+        // Count the configured timing as a run-time change. This member then yields to a leader's
+        // timing, and a group that it founds admits members with any timing, also of release 0.4.0.
+        context_.retimed.ever = true;
+        context_.retimed.count = 1;
+        if (has_state) return;
+    }
     withhold_for(context_.timing().election_min);
+}
+
+void RetimingTracker::recovered(const Timing& stored) {
+    if (!adopts_timing()) return;
+    context_.options.spec.timing = stored;
+    withhold_for(stored.election_min);
 }
 
 /// Extends the startup wait to last at least `promise` from the start of this process, plus a

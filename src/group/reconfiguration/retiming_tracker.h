@@ -38,8 +38,11 @@ public:
         : context_(context), group_(group), hold_off_(hold_off), changed_(std::move(changed)) {}
 
     /// Begins the startup wait: for election_min, this member grants no vote and no lease. Before a
-    /// restart, it may have granted a leader a lease that has not expired yet.
-    void started();
+    /// restart, it may have granted a leader a lease that has not expired yet. If
+    /// `has_state`, the caller must call recovered() before it enters the stored incarnation.
+    void started(bool has_state);
+    /// Takes the stored timing if the configured one is only for a founding, and begins its wait.
+    void recovered(const Timing& stored);
 
     // ---- in an incarnation ----
     /// Adopts the timing of the state machine, which reflects the log up to `index`. Does nothing
@@ -67,6 +70,8 @@ public:
     void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
 
 private:
+    /// Returns whether the configured timing applies only to a group that this member founds.
+    bool adopts_timing() const { return context_.options.member.waits_for_place; }
     /// Adopts `timing`. Returns true if it differs from the previous timing.
     bool take(const Timing& timing, std::uint32_t retimings);
     void withhold_for(Nanos promise);
