@@ -19,6 +19,9 @@ struct ClientRequests {
     /// member.
     std::vector<consensus::Command> commands;
     std::vector<std::uint64_t> heard;  ///< sessions whose clients were recently heard from
+    /// True if the server admits clients without a credential. MemberOptions::registry_needs_key
+    /// then exempts this host, whose processes could use the client port anyway.
+    bool needs_no_login = false;
 };
 
 /// Request results, registry changes and session updates that the loop passes to the server.

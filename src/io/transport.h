@@ -140,6 +140,8 @@ public:
     /// Returns the numeric address of the host that opened `connection`, or an empty string if it
     /// is unknown. It is known for every frame that is being handled when it arrives.
     virtual std::string source_of(ConnectionId /*connection*/) const { return {}; }
+    /// Returns whether `source`, a result of source_of(), is an address of this host.
+    virtual bool is_own(const std::string& /*source*/) const { return false; }
 
     // ---- network paths (docs/internals/datagrams.md) ----
 

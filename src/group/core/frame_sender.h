@@ -85,6 +85,9 @@ public:
     /// `id` may be this member's own.
     Origin origin_of(const io::FrameArrived& frame) const;
     Origin origin_of(MemberId id) const;
+    /// Returns whether the connection of `origin` comes from this host. A frame's return address
+    /// would prove nothing, because its sender chooses it.
+    bool is_on_own_host(const Origin& origin) const { return transport_.is_own(origin.address); }
     /// Returns this member's name, endpoint, role and protocol level.
     wire::Introduction introduction() const;
     const std::string& own_endpoint() const { return transport_.endpoint(); }

@@ -209,7 +209,10 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         proposer_.on_turn();
     }
     take_commands(inputs.commands);
-    for (io::ClientRequests& asked : inputs.clients) client_proxy_.asked(asked);
+    for (io::ClientRequests& asked : inputs.clients) {
+        if (asked.needs_no_login) inspections_.exempt_own_host();
+        client_proxy_.asked(asked);
+    }
     messages_.flush();
     read_clock();
     if (!finished_) settle();

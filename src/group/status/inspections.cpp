@@ -49,11 +49,15 @@ std::size_t share_of(const Origin& origin, std::size_t limit) {
     return origin.read_only ? limit / 2 : limit;
 }
 
+/// Returns whether `subject` neither reads the registry nor changes anything.
+bool is_about_status(wire::Inspect::Subject subject) {
+    using Subject = wire::Inspect::Subject;
+    return subject == Subject::status || subject == Subject::elections || subject == Subject::polls;
+}
+
 /// Returns whether a read-only key may ask about `subject`. A new subject must be listed here.
 bool is_allowed_for_readers(wire::Inspect::Subject subject) {
-    using Subject = wire::Inspect::Subject;
-    return subject == Subject::status || subject == Subject::elections ||
-           subject == Subject::polls || subject == Subject::registry;
+    return is_about_status(subject) || subject == wire::Inspect::Subject::registry;
 }
 
 /// Returns the path of an operation for the audit log. Data may be secret, so it is included only
@@ -119,12 +123,10 @@ void Inspections::take_up(const Waiting& next) {
         answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
                next.origin);
     };
-    if (next.origin.read_only && !is_allowed_for_readers(question.subject)) {
-        context_.audit.record(next.origin, "refused a change" + describe_change(question));
-        const Error error{ErrorCode::no_access,
-                          "the key file " + base::quote_for_log(next.origin.key_file) +
-                              " is read-only: use a key that is not in the subdirectory `readers`"};
-        return respond(RequestDone{0, error, 0, {}});
+    if (const auto refusal = check_access(question.subject, next.origin)) {
+        if (!is_allowed_for_readers(question.subject))
+            context_.audit.record(next.origin, "refused a change" + describe_change(question));
+        return respond(RequestDone{0, refusal, 0, {}});
     }
     switch (question.subject) {
         case wire::Inspect::Subject::status:
@@ -151,6 +153,25 @@ void Inspections::take_up(const Waiting& next) {
         case wire::Inspect::Subject::continue_alone:
             return continue_alone(next.from, question, next.origin);
     }
+}
+
+/// Returns an error if `origin` may not ask about `subject`, otherwise nullopt.
+std::optional<Error> Inspections::check_access(wire::Inspect::Subject subject,
+                                               const Origin& origin) const {
+    if (origin.read_only && !is_allowed_for_readers(subject)) {
+        return Error{ErrorCode::no_access,
+                     "the key file " + base::quote_for_log(origin.key_file) +
+                         " is read-only: use a key that is not in the subdirectory `readers`"};
+    }
+    const MemberOptions& member = context_.options.member;
+    if (!member.registry_needs_key || member.security.enabled() || is_about_status(subject) ||
+        (exempts_own_host_ && sender_.is_on_own_host(origin)))
+        return std::nullopt;
+    return Error{ErrorCode::no_access,
+                 std::string("the queried member answers no registry query without a key, and "
+                             "accepts no order: give its group keys, ") +
+                     (exempts_own_host_ ? "query it from its own host, " : "") +
+                     "or use the ZooKeeper client port if it has one"};
 }
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
@@ -181,11 +202,6 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
 /// Returns an error if this member has no registry that clients may use, otherwise nullopt.
 std::optional<Error> Inspections::check_registry_available() const {
     const MemberOptions& member = context_.options.member;
-    if (member.registry_needs_key && !member.security.enabled()) {
-        return Error{ErrorCode::no_access,
-                     "the queried member answers no registry query without a key: give its group "
-                     "keys, or use the ZooKeeper client port if it has one"};
-    }
     if (context_.is_leaderless()) {
         return Error{ErrorCode::not_coordinated,
                      "a leaderless group (kind membership) has no registry"};
@@ -286,11 +302,7 @@ void Inspections::continue_alone(const wire::Header& from, const wire::Inspect& 
         context_.audit.record(origin, error ? "did not continue alone" : "continued alone");
         changed(nonce, RequestDone{0, std::move(error), 0, {}});
     };
-    const MemberOptions& member = context_.options.member;
-    if (!member.registry_needs_key || member.security.enabled())
-        return pair_.continue_alone(respond);
-    respond(Error{ErrorCode::no_access,
-                  "the queried member accepts no order without a key: give its group keys"});
+    pair_.continue_alone(respond);
 }
 
 void Inspections::change(const wire::Header& from, const wire::Inspect& question,

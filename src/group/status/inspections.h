@@ -36,6 +36,8 @@ public:
           status_(std::move(status)) {}
 
     void asked(const wire::Header& from, const wire::Inspect& question, Origin origin = {});
+    /// Exempts the clients on this host from MemberOptions::registry_needs_key.
+    void exempt_own_host() { exempts_own_host_ = true; }
     /// Serves as many queued requests as the rate limit allows.
     void on_turn();
     /// Returns the time at which the next queued request may be served, or base::never if the queue
@@ -77,6 +79,7 @@ private:
     };
 
     void take_up(const Waiting& next);
+    std::optional<Error> check_access(wire::Inspect::Subject subject, const Origin& origin) const;
     std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                 decltype(wire::Inspection::answer) answer, const Origin& origin = {});
@@ -94,6 +97,7 @@ private:
     const ElectionRecorder& elections_;
     const RecentPolls& polls_;
     std::function<GroupStatus()> status_;
+    bool exempts_own_host_ = false;
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     std::set<std::uint64_t> nonces_;  ///< The nonces of the requests in waiting_.

@@ -9,6 +9,7 @@
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
 #include "net/addresses/address_watch.h"
+#include "net/addresses/interfaces.h"
 #include "net/addresses/resolver.h"
 #include "net/datagram/peer_channels.h"
 #include "net/security/curve.h"
@@ -336,6 +337,15 @@ std::uint64_t TcpTransport::keys_digest() const {
 
 std::string TcpTransport::source_of(io::ConnectionId connection) const {
     return impl_->inbox_.source_of(connection);
+}
+
+bool TcpTransport::is_own(const std::string& source) const {
+    // A socket on the IPv6 wildcard reports an IPv4 source with this prefix.
+    constexpr std::string_view mapped = "::ffff:";
+    const bool is_mapped = source.starts_with(mapped) && source.find('.') != std::string::npos;
+    const std::string host = is_mapped ? source.substr(mapped.size()) : source;
+    const auto has_host = [&host](const Interface& each) { return each.is(host); };
+    return !host.empty() && (is_loopback(host) || std::ranges::any_of(interfaces(), has_host));
 }
 
 bool TcpTransport::no_key_fits(const std::string& endpoint) const {

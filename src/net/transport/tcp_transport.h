@@ -92,6 +92,7 @@ public:
     std::string key_file(const base::PublicKey& key) const override;
     std::uint64_t keys_digest() const override;
     std::string source_of(io::ConnectionId connection) const override;
+    bool is_own(const std::string& source) const override;
     bool knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) override;
 
     /// Somebody listens at `endpoint`, to which something was sent, and has none of the keys that

@@ -7,11 +7,13 @@
 
 #include "base/check.h"
 #include "group/component/coordinator_impl.h"
+#include "group/component/deployment.h"
 #include "group/thread/stderr_log.h"
 #include "group/thread/system_clock.h"
 #include "io/machine_refusals.h"
 #include "quorate/zookeeper_servers.h"
 #include "registry/limits.h"
+#include "support/client_logins.h"
 #include "zookeeper/serving/member_metrics.h"
 
 namespace quorate::serving {
@@ -61,7 +63,12 @@ ServedRegistry::ServedRegistry(group::ServingBackend group, std::string name, st
       began_(group::read_elapsed()),
       mode_([this](const std::function<void(bool)>& done) { sync(done); }),
       store_({.feed = group_.published.clients(),
-              .ask = group_.ask,
+              .ask =
+                  [this, needs_no_login = !support::clients_must_authenticate(options)](
+                      io::ClientRequests requests) {
+                      requests.needs_no_login = needs_no_login;
+                      group_.ask(std::move(requests));
+                  },
               .collect = group_.collect,
               .sync = [this](const std::function<void(bool)>& done) { sync(done); },
               .mode = [this] { return mode(); },
@@ -98,16 +105,28 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
     return settings;
 }
 
-Result<std::uint16_t> ServedRegistry::listen(const ServeOptions& options) {
+Result<std::uint16_t> ServedRegistry::listen(const ServeOptions& options, bool trusts_network) {
+    const auto open = [&](const std::string& host, std::uint16_t wanted,
+                          const std::shared_ptr<const zookeeper::TlsContext>& tls) {
+        if (!host.empty() || trusts_network) return sockets_.listen(host, wanted, tls);
+        auto port = sockets_.listen("127.0.0.1", wanted, tls);
+        if (!port) return port;
+        // A client may resolve localhost to either address, but the host may lack IPv6.
+        (void)sockets_.listen("::1", *port, tls);
+        log(LogModule::net, LogLevel::info,
+            "port " + std::to_string(*port) +
+                " serves only the loopback: set its host in ServeOptions to serve other hosts");
+        return port;
+    };
     if (options.tls.port != 0) {
         if (options.tls.reloads) reloader_.emplace(options.tls);
         const auto context =
             reloader_ ? reloader_->load() : zookeeper::TlsContext::load(options.tls);
         if (!context) return context.error();
-        const auto port = sockets_.listen(options.tls.host, options.tls.port, *context);
+        const auto port = open(options.tls.host, options.tls.port, *context);
         if (!port || options.tls.alone) return port;
     }
-    return sockets_.listen(options.host, options.port);
+    return open(options.host, options.port, nullptr);
 }
 
 void ServedRegistry::sync(const std::function<void(bool)>& done) {
@@ -212,11 +231,13 @@ Result<std::uint16_t> Coordinator::serve_registry(Group& group, const ServeOptio
                      "the registry of " + group.name() + " is already being served"};
     }
     if (auto problem = serving::find_problem_in_serving(options)) return *problem;
+    const auto trusts = group::trusts_network(group.impl_->options().security);
+    if (!trusts) return trusts.error();
     auto served =
         std::make_unique<serving::ServedRegistry>(group.impl_->serving_backend(), group.name(),
                                                   impl_->name_for(group.impl_->options()), options);
     if (served->descriptor() < 0) return io::no_descriptors(group.name());
-    const auto port = served->listen(options);
+    const auto port = served->listen(options, *trusts);
     if (!port) return port.error();
     if (!impl_->add(group, std::move(served))) return io::no_descriptors(group.name());
     return *port;

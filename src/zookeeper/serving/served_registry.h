@@ -30,7 +30,7 @@ public:
 
     /// Opens the listening sockets. Returns the plaintext port, or the TLS port if only TLS is
     /// served. Returns an error if a port cannot be bound or the TLS files cannot be loaded.
-    Result<std::uint16_t> listen(const ServeOptions& options);
+    Result<std::uint16_t> listen(const ServeOptions& options, bool trusts_network);
     int descriptor() const override { return sockets_.descriptor(); }
     void turn() override;
 
