@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 
@@ -15,8 +16,11 @@
 #include "apps/common/subcommand.h"
 #include "apps/member/service_manager.h"
 #include "apps/serve/ensemble_manager.h"
+#include "apps/serve/ensemble_timing.h"
 #include "apps/serve/zoo_config.h"
+#include "quorate/doctor.h"
 #include "quorate/metrics_server.h"
+#include "support/client_logins.h"
 
 namespace quorate::apps {
 
@@ -34,6 +38,7 @@ OptionGroups serve_options() {
         ("auto-repair", po::bool_switch(), "if dataDir is damaged, outdated or cloned, wait until the other servers have a leader, then set it aside and rejoin")
         ("log", po::value<std::string>()->default_value("info"), "level of the log on standard error: off, error, warning, info, debug or trace; or per module, as MODULE=LEVEL,...");
     // clang-format on
+    add_timing_options(all.add("Timing of a new ensemble"));
     add_security_options(all.add("Keys for the ports between servers"));
     return all;
 }
@@ -60,9 +65,10 @@ class Serving {
     using Clock = std::chrono::steady_clock;
 
 public:
-    /// `metrics_address` is HOST:PORT, or "off".
-    Serving(const ZooConfig& config, std::string metrics_address, int signals)
+    /// `metrics_address` is HOST:PORT, or "off". `states_timing` is true if options set the timing.
+    Serving(const ZooConfig& config, bool states_timing, std::string metrics_address, int signals)
         : config_(config),
+          states_timing_(states_timing),
           metrics_address_(std::move(metrics_address)),
           signals_(signals),
           ensemble_(config),
@@ -83,6 +89,7 @@ public:
         });
         group.on_security_notice(
             [](const SecurityNotice& notice) { complain("serve", notice.sentence); });
+        group.on_joined([this, &group](const Joined&) { check_timing(group.spec().timing); });
         group.on_left([this](const Left&) { has_left_ = true; });
         group.on_split([this](const Split&) {
             complain(
@@ -125,6 +132,15 @@ private:
         if (metrics_) std::cout << "serving metrics at " << metrics_->url() << std::endl;
         return std::nullopt;
     }
+    void check_timing(const Timing& in_use) const {
+        if (!states_timing_ || in_use == config_.spec.timing) return;
+        complain("serve",
+                 "warning: the timing options apply only to a new ensemble, and this one "
+                 "keeps its timing (" +
+                     retime_arguments(in_use) + " ms): to change it, send `retime " +
+                     retime_arguments(config_.spec.timing) +
+                     "` through a `quorate member --role observer`");
+    }
     void check_ensemble(Group& group) {
         next_check_at_ = Clock::now() + EnsembleManager::check_interval;
         if (stops_ || changes_role_ || has_left_) return;
@@ -165,6 +181,7 @@ private:
     }
 
     const ZooConfig& config_;
+    const bool states_timing_;
     const std::string metrics_address_;
     const int signals_;
     ServiceManager manager_;
@@ -182,7 +199,24 @@ private:
     bool has_left_ = false;
 };
 
-int serve(const ServeArguments& given) {
+/// Warns if a process without a key can join the ensemble, and so get around the client ports'
+/// addresses or logins.
+void warn_of_open_peer_port(const ZooConfig& config) {
+    if (config.member.security.enabled()) return;
+    const bool needs_login = support::clients_must_authenticate(config.serve);
+    const auto is_of_trust = [](const Finding& finding) { return finding.check == "trust"; };
+    if (!needs_login && std::ranges::none_of(examine_join(config.spec, config.member), is_of_trust))
+        return;
+    complain("serve",
+             std::string("warning: ") +
+                 (needs_login ? "clients must authenticate, but other servers need not, so " : "") +
+                 "any host that reaches " + config.member.listen +
+                 " can join as a server, and then read and change all znodes: set --key and "
+                 "--authorized-keys on all servers");
+}
+
+/// Throws Unusable if a timing option in `options` is invalid.
+int serve(const ServeArguments& given, const po::variables_map& options) {
     // Read the file before take_over_signals(). The file may be a pipe that blocks forever, and a
     // signal must be able to terminate the process during that read.
     auto config = read_zoo_config(given.file);
@@ -190,6 +224,8 @@ int serve(const ServeArguments& given) {
         complain("serve", config.error().message);
         return exit_code_of(config.error());
     }
+    const auto stated_timing = take_timing_options(options, config->spec.timing);
+    if (stated_timing) config->spec.timing = *stated_timing;
     if (const auto problem = check_access_to_notes(config->member.data_dir)) {
         complain("serve", problem->message);
         return exit_code_of(*problem);
@@ -208,18 +244,14 @@ int serve(const ServeArguments& given) {
     config->member.trust_refusals = given.trust_refusals;
     config->member.auto_repair = given.auto_repair;
     config->member.security = given.security;
-    // An unchanged zoo.cfg must start the server, and Apache's admits any peer too.
-    config->member.security.trust_network = !given.security.enabled();
-    if (config->member.registry_needs_key && !given.security.enabled()) {
-        complain("serve",
-                 "warning: clients must authenticate, but other servers need not. Any process "
-                 "that reaches the port between servers can join, and then read and change all "
-                 "znodes: set --key and --authorized-keys");
-    }
+    warn_of_open_peer_port(*config);
+    // All ports listen as zoo.cfg says, like those of Apache's server, with and without keys.
+    config->member.security.trust_network = true;
     config->serve.log = config->member.log = {.levels = given.log};
     const std::string metrics_address = given.metrics.value_or(config->metrics);
     std::optional<int> code;
-    while (!code) code = Serving(*config, metrics_address, signals).run();
+    while (!code)
+        code = Serving(*config, stated_timing.has_value(), metrics_address, signals).run();
     close(signals);
     return *code;
 }
@@ -269,8 +301,10 @@ int serve_command(const Arguments& arguments) {
         }
         if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
         if (map.count("file") > 0) given.file = map["file"].as<std::string>();
-        if (!given.file.empty()) return serve(given);
+        if (!given.file.empty()) return serve(given, map);
         complain("serve", "no configuration file was given: run quorate serve FILE");
+    } catch (const Unusable& unusable) {
+        complain("serve", unusable.sentence);
     } catch (const po::too_many_positional_options_error&) {
         complain("serve",
                  "too many arguments: expected one configuration file; see quorate serve --help");

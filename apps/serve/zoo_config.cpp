@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "apps/common/encoding.h"
+#include "apps/serve/ensemble_timing.h"
 #include "apps/serve/zoo_refusals.h"
 #include "apps/serve/zoo_settings.h"
 
@@ -226,18 +227,17 @@ void take_logins(ZooSettings& settings, ServeOptions& serve) {
     serve.needed_schemes = std::move(schemes);
 }
 
-/// Returns whether every client needs a password or a certificate. The scheme `ip` needs neither.
-bool clients_must_authenticate(const ServeOptions& serve) {
-    const bool needs_login =
-        !serve.needed_schemes.empty() && std::ranges::count(serve.needed_schemes, "ip") == 0;
-    return needs_login || (serve.tls.port != 0 && serve.tls.alone &&
-                           serve.tls.certificates == ServeTls::Certificates::needed);
-}
-
 void take_bounds(ZooSettings& settings, ZooConfig& config) {
     ServeOptions& serve = config.serve;
     settings.take_ms("tickTime", serve.tick);
-    if (serve.tick <= Duration::zero()) settings.refuse("tickTime", "must be greater than 0");
+    std::uint32_t sync_limit = 5;  // as in Apache ZooKeeper's sample file
+    settings.take("syncLimit", sync_limit);
+    if (serve.tick <= Duration::zero()) {
+        settings.refuse("tickTime", "must be greater than 0");
+    } else if (!config.ensemble.servers.empty()) {
+        // A standalone server waits for no peer, so a slower timing would only delay its restarts.
+        config.spec.timing = timing_of_ticks(serve.tick, sync_limit);
+    }
     settings.take_ms("minSessionTimeout", serve.least_timeout);
     settings.take_ms("maxSessionTimeout", serve.most_timeout);
     settings.take("maxClientCnxns", serve.most_per_address);
@@ -320,6 +320,7 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     config.spec.size = 1;
     config.member.beacon = {};
     config.member.waits_for_place = true;
+    config.member.registry_needs_key = true;
     const std::string data_dir = settings.take("dataDir");
     if (data_dir.empty()) {
         return wrong(std::string("dataDir is ") +
@@ -339,19 +340,17 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     take_client_port(settings, config);
     take_tls(settings, config.serve.tls);
     take_logins(settings, config.serve);
-    config.member.registry_needs_key = clients_must_authenticate(config.serve);
     take_bounds(settings, config);
     config.metrics = take_metrics(settings);
     if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {
         config.serve.words = std::move(words);
     }
     // Discard these settings without a warning:
-    // - initLimit and syncLimit, because a group has its own timeouts.
+    // - initLimit, because a server may take any time to catch up.
     // - standaloneEnabled, because a group can always grow from one server.
     // - peerType, because the server.N line decides the role, as in Apache ZooKeeper.
     // - serverCnxnFactory, because it names a Java class.
-    for (const char* name :
-         {"initLimit", "syncLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
+    for (const char* name : {"initLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
         settings.take(name);
     }
     refuse_what_cannot_be_obeyed(settings, config.serve.tls.port != 0);

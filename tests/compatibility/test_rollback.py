@@ -1,9 +1,13 @@
 """Updates groups of real processes from the previous release, and rolls them back. run_rollback_tests.py builds it."""
 
+import os
+import subprocess
+import sys
+
 import pytest
 from appliances import CURRENT, Site
 from members import until
-from previous_release import BUILD
+from previous_release import BUILD, ROOT
 
 PREVIOUS = BUILD / "python"
 TIE_BREAKER = {"tie_breaker": True}
@@ -68,3 +72,8 @@ def test_two_controllers_return_to_the_previous_release(tmp_path, options, end, 
                 machine.boot(package, group=group)
                 site.check()
         until(lambda: all(machine.ask("level") == 7 for machine in site.machines))
+
+
+def test_an_ensemble_keeps_its_timing_through_updates_and_rollbacks():
+    subprocess.run([sys.executable, ROOT / "tests/zookeeper/ensemble_timing.py", BUILD / "bin/quorate"], check=True,
+                   env={**os.environ, "QUORATE": str(ROOT / "build/release/bin/quorate")})

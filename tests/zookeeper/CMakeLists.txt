@@ -32,6 +32,7 @@ foreach(story grows_and_shrinks_when_config_files_change reconfig_changes_member
               uses_a_dynamic_config_file_and_rejects_unsupported_setups)
   zookeeper_test(${story} changing_ensembles.py ${story})
 endforeach()
+zookeeper_test(derives_the_timing_of_a_new_ensemble_only ensemble_timing.py)
 zookeeper_test(rejects_reconfig_without_quorum reconfig_quorum.py)
 zookeeper_test(migrates_data_from_and_to_apache_zookeeper moving.py)
 zookeeper_test(copy_handles_size_limits_and_its_dry_run_predicts_failures copy_limits.py)

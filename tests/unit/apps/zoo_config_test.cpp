@@ -36,6 +36,22 @@ TEST(ZooConfig, EmptyContainerGracePeriodDefaultsToAMinuteAndIsConfigurable) {
     EXPECT_EQ(parse_zoo_config(settings, "1")->member.container_grace, 100ms);
 }
 
+TEST(ZooConfig, DerivesAValidTimingFromTickTimeAndSyncLimit) {
+    const auto timing_of = [](const std::string& lines) {
+        const GroupSpec spec = parse_zoo_config(servers + lines, "1")->spec;
+        EXPECT_FALSE(find_problem(spec)) << lines;
+        return spec.timing;
+    };
+    EXPECT_EQ(timing_of("tickTime=2000\nsyncLimit=7\n"), (Timing{50ms, 1s, 2s, 14s}));
+    EXPECT_EQ(timing_of(""), (Timing{50ms, 1500ms, 3s, 15s}));
+    EXPECT_EQ(timing_of("tickTime=2000\nsyncLimit=1\n").peer_timeout, 4s);
+    EXPECT_EQ(timing_of("tickTime=1\nsyncLimit=0\n"), Timing{});
+    EXPECT_EQ(timing_of("tickTime=4294967295\nsyncLimit=4294967295\n"),
+              (Timing{50ms, 5s, 10s, 24h}));
+    EXPECT_EQ(parse_zoo_config("dataDir=/d\ntickTime=2000\n", "")->spec.timing, Timing{});
+    EXPECT_FALSE(parse_zoo_config(std::string(servers) + "syncLimit=five\n", "1"));
+}
+
 TEST(ZooConfig, RejectsAServerLineWithoutQuorumAndElectionPorts) {
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888\n", "1"));
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888:x\n", "1"));
