@@ -103,7 +103,7 @@ int doctor_command(const Arguments& arguments) {
             if (group.empty() && !options->has_config) finding.verdict = Verdict::warning;
             findings.push_back(std::move(finding));
         }
-        findings.push_back(examine_cpu_quota(spec, count_usable_cpus()));
+        findings.push_back(examine_cpu_quota(spec, count_usable_cpus(), scheduler_tick()));
         for (Finding& finding : findings) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = translate_option_names(std::move(*text));

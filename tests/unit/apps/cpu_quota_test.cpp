@@ -22,8 +22,9 @@ protected:
             "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n"
             "30 22 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw,nsdelegate");
     }
-    Finding check(const GroupSpec& spec = {.timing = Timing::rt()}, int cpus = 1) const {
-        return examine_cpu_quota(spec, cpus, root_.path());
+    Finding check(const GroupSpec& spec = {.timing = Timing::rt()}, int cpus = 1,
+                  int tick_ms = 1) const {
+        return examine_cpu_quota(spec, cpus, std::chrono::milliseconds(tick_ms), root_.path());
     }
 
     const quorate::testing::TemporaryFolder root_;
@@ -55,6 +56,18 @@ TEST_F(CpuQuotaCheck, AllowsForSeveralCpusUsingUpTheQuotaSooner) {
     put("sys/fs/cgroup/cpu.max", "200000 100000");
     EXPECT_EQ(check({.timing = Timing::rt()}, 2).verdict, Verdict::ok);
     EXPECT_EQ(check({.timing = Timing::rt()}, 4).verdict, Verdict::warning);
+}
+
+TEST_F(CpuQuotaCheck, AddsThePeriodsThatRepayAnOverrunOfOneTickPerCpu) {
+    use_cgroup_v2("/");
+    const GroupSpec lan{.timing = Timing::lan()};
+    put("sys/fs/cgroup/cpu.max", "5000 100000");
+    EXPECT_EQ(check(lan, 2, 4).verdict, Verdict::warning);
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "for 197.5 ms", check(lan, 2, 4).what);
+    EXPECT_EQ(check({.timing = Timing::wan()}, 2, 4).verdict, Verdict::ok);
+    put("sys/fs/cgroup/cpu.max", "25000 100000");
+    EXPECT_EQ(check(lan, 2, 4).verdict, Verdict::ok);
+    EXPECT_EQ(check(lan, 8, 4).verdict, Verdict::warning);
 }
 
 TEST_F(CpuQuotaCheck, ReportsTheWorstAncestorAndNoSibling) {
