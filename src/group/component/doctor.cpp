@@ -163,8 +163,18 @@ Finding examine_memory(const MemberOptions& member) {
                 "No member can start with these options: join fails with not_permitted.",
                 "Apply a remedy named in this finding."};
     }
-    return {"memory", Verdict::ok, "this process's memory limits are high enough for a member", "",
-            ""};
+    MemberOptions fitted = member;
+    const std::string lowered = fit_default_bounds(fitted, demand);
+    if (const auto shortage = find_cgroup_shortage(fitted, demand)) {
+        return {"memory", Verdict::warning, *shortage,
+                "Under load, the kernel can kill or throttle the member.",
+                "Raise the limit (MemoryMax=, MemoryHigh=, the container's), or lower the "
+                "limits of the log and the queues."};
+    }
+    return {"memory", Verdict::ok,
+            "this process's memory limits are high enough for a member" +
+                (lowered.empty() ? "" : "; " + lowered),
+            "", ""};
 }
 
 }  // namespace quorate::group

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "group/memory/cgroup_memory.h"
 #include "io/descriptor.h"
 #include "io/real_time_policy.h"
 #include "io/thread.h"
@@ -184,6 +185,11 @@ bool lacks_arena() {
     return is_mapped;
 }
 
+std::string describe_cgroup(const CgroupMemory& cgroup) {
+    return "the memory limit of " + cgroup.directory + " (" +
+           std::to_string(cgroup.limit / one_mebibyte) + " MiB)";
+}
+
 }  // namespace
 
 Result<> check_worker_heap(const std::string& user) {
@@ -245,8 +251,8 @@ bool locks_whole_stack(const ThreadOptions& action) {
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand) {
     const MemberOptions defaults;
     std::uint64_t spare = spare_memory_for(member);
-    if (spare == ample_memory) return {};
-    if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
+    if (spare < ample_memory &&
+        std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
         // Each helper thread may reserve a malloc arena, so subtract those arenas from `spare`. Do
         // not reduce it below the size of one arena, because the worker thread can still allocate
@@ -254,6 +260,11 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }
+    // A cgroup counts only resident pages, so stacks and arenas take almost nothing from it.
+    const auto cgroup = find_cgroup_memory();
+    const bool follows_cgroup = cgroup && cgroup->spare < spare;
+    if (follows_cgroup) spare = cgroup->spare;
+    if (spare == ample_memory) return {};
     if (member.mailbox_commands != defaults.mailbox_commands) {
         spare -= std::min(spare, demand.bytes_per_request * reserved_requests(member));
     }
@@ -281,8 +292,20 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
         changes.append(" to ").append(std::to_string(fitting));
     }
     if (changes.empty()) return {};
-    return "the process's memory limit leaves " + std::to_string(spare / one_mebibyte) +
-           " MiB: lowered " + changes;
+    return (follows_cgroup ? describe_cgroup(*cgroup) : "the process's memory limit") + " leaves " +
+           std::to_string(spare / one_mebibyte) + " MiB: lowered " + changes;
+}
+
+std::optional<std::string> find_cgroup_shortage(const MemberOptions& member,
+                                                const MemoryDemand& demand) {
+    const auto cgroup = find_cgroup_memory();
+    const std::uint64_t needed =
+        least_heap + (demand.bytes_per_request + heap_per_request) * reserved_requests(member) +
+        member.mailbox_bytes + member.link_bytes + member.uncommitted_bytes + member.kept_bytes;
+    if (!cgroup || needed <= cgroup->spare) return std::nullopt;
+    return describe_cgroup(*cgroup) + " leaves " + std::to_string(cgroup->spare / one_mebibyte) +
+           " MiB, but the member's log and queues can take " +
+           std::to_string(needed / one_mebibyte + 1) + " MiB";
 }
 
 SmallDefaultStack::SmallDefaultStack(const MemberOptions& member) {

@@ -1,4 +1,4 @@
-// Fits a member into the process's RLIMIT_MEMLOCK, RLIMIT_AS and RLIMIT_DATA
+// Fits a member into the process's RLIMIT_MEMLOCK, RLIMIT_AS, RLIMIT_DATA and cgroups
 // (docs/decisions/037-locked-memory.md).
 #pragma once
 
@@ -39,9 +39,15 @@ Result<> check_worker_heap(const std::string& user);
 void limit_malloc_arenas(const MemberOptions& member);
 
 /// Lowers the log and queue size limits in `member` so that they fit into the process's memory
-/// limits. Changes only options that have their default value. Returns a description of the
-/// changes, or an empty string if there are none.
+/// limits, including those of its cgroups. Changes only options that have their default value.
+/// Returns a description of the changes, or an empty string if there are none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
+
+/// Returns a description if the log and the queues of `member`, whose bounds have been fitted, can
+/// exceed a cgroup's memory limit, or nullopt. This is no reason to refuse a join, because a cgroup
+/// counts only the memory in use, and the member may never reach its bounds.
+std::optional<std::string> find_cgroup_shortage(const MemberOptions& member,
+                                                const MemoryDemand& demand);
 
 /// Returns whether to lock the whole stack of the actuator's thread, so that deep calls cause no
 /// page fault. Returns true only if the process locks its memory, the thread has real-time

@@ -9,4 +9,4 @@ add_library(large_thread_local MODULE large_thread_local.cpp)
 quorate_test(integration_memory SOURCES memory_test.cpp LINK test_process own_network LABELS integration SLOTS 3)
 target_compile_definitions(integration_memory PRIVATE MEASURED_MEMBER="$<TARGET_FILE:measured_member>"
                                                       LARGE_THREAD_LOCAL="$<TARGET_FILE:large_thread_local>")
-add_dependencies(integration_memory measured_member large_thread_local)
+add_dependencies(integration_memory measured_member large_thread_local quorate_cli)

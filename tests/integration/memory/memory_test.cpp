@@ -2,13 +2,18 @@
 // exclude the program's code and libraries, whose size depends on the build.
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <deque>
+#include <filesystem>
+#include <fstream>
 #include <iostream>
+#include <sstream>
 
 #include "process.h"
+#include "support/cgroups.h"
 #include "tests/integration/group/temporary_folder.h"
 
 namespace quorate::blackbox {
@@ -150,6 +155,55 @@ TEST(MemoryLimits, MemlockLimitSuggestedByTheErrorSufficesForLoadAndRejoining) {
 
 TEST(MemoryLimits, LogsOptionsThatWereLoweredToFitTheAddressSpaceLimit) {
     EXPECT_TRUE(Measured("observe", with_limit("-v", 200)).process.await_error("kept_bytes to "));
+}
+
+/// A cgroup of 48 MiB below the test's own. It needs root, and a delegated memory controller.
+class SmallCgroup : public ::testing::Test {
+protected:
+    void SetUp() override {
+        const auto read = [](const char* path) {
+            std::ostringstream text;
+            text << std::ifstream(path).rdbuf();
+            return text.str();
+        };
+        for (const auto& [directory, is_v2] : support::find_cgroups(
+                 "memory", read("/proc/self/cgroup"), read("/proc/self/mountinfo"), "/")) {
+            if (!exists(directory / "memory.stat")) continue;
+            directory_ = directory / ("quorate-test-" + std::to_string(getpid()));
+            limit_file_ = is_v2 ? "memory.max" : "memory.limit_in_bytes";
+        }
+        if (mkdir(directory_.c_str(), 0700) != 0 ||
+            !(std::ofstream(directory_ / limit_file_) << "48M" << std::flush))
+            GTEST_SKIP() << "cannot create a cgroup with a memory limit";
+    }
+    void TearDown() override { rmdir(directory_.c_str()); }
+    std::string launch() const {
+        return "echo $$ >'" + (directory_ / "cgroup.procs").string() + "' && exec";
+    }
+    /// Returns the doctor's finding about memory.
+    Json examine(const std::string& options) const {
+        Process doctor(Process::Program{
+            "/bin/sh",
+            {"-c", launch() + " '" QUORATE_EXECUTABLE "' doctor --json --beacon off " + options +
+                       R"( | sed -n 's/"check":"memory"/"event":"memory"/p')"}});
+        return doctor.await_event("memory");
+    }
+
+private:
+    std::filesystem::path directory_;
+    std::string limit_file_;
+};
+
+TEST_F(SmallCgroup, AMemberWithDefaultOptionsSurvivesALogOfTwiceTheLimit) {
+    Measured member("", launch());
+    EXPECT_TRUE(member.run("send 100000 1024"));
+}
+
+TEST_F(SmallCgroup, TheDoctorReportsLoweredDefaultsAndWarnsOfStatedBoundsThatDoNotFit) {
+    const Json defaults = examine("");
+    EXPECT_EQ(defaults["verdict"], "ok");
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(48 MiB) leaves", defaults.value("what", ""));
+    EXPECT_EQ(examine("--kept-bytes 100M")["verdict"], "warning");
 }
 
 TEST(MemoryLimits, AHostWithManyThreadsGetsAWorkingMemberOrARefusal) {
