@@ -70,9 +70,10 @@ int bench_command(const Arguments& arguments) {
     argv.push_back(nullptr);
     execv(program.c_str(), argv.data());
     const std::string reason = std::generic_category().message(errno);
-    std::cerr << "quorate bench: cannot run " << program << ": " << reason
-              << "; install it beside quorate, or build it: cmake --build --preset release "
-                 "--target quorate_bench_cli\n";
+    complain("bench",
+             "cannot run " + std::string(program) + ": " + reason +
+                 "; install it beside quorate, or build it: cmake --build --preset release "
+                 "--target quorate_bench_cli");
     return exit_internal;
 }
 

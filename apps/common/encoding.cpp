@@ -4,32 +4,9 @@
 #include <boost/locale/encoding_utf.hpp>
 #include <cstdint>
 
+#include "support/utf8.h"
+
 namespace quorate::apps {
-
-namespace {
-
-/// The length of the well-formed sequence at the front, or 0.
-std::size_t sequence_length(std::string_view bytes) {
-    const auto at = [&](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
-    const unsigned char first = at(0);
-    if (first < 0x80) return 1;
-    const std::size_t length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
-    if (first < 0xC2 || first > 0xF4 || bytes.size() < length) return 0;
-    // The second byte is where overlong forms, surrogates and what lies beyond U+10FFFF show.
-    unsigned char low = 0x80;
-    unsigned char high = 0xBF;
-    if (first == 0xE0) low = 0xA0;
-    if (first == 0xED) high = 0x9F;
-    if (first == 0xF0) low = 0x90;
-    if (first == 0xF4) high = 0x8F;
-    if (at(1) < low || at(1) > high) return 0;
-    for (std::size_t i = 2; i < length; ++i) {
-        if ((at(i) & 0xC0) != 0x80) return 0;
-    }
-    return length;
-}
-
-}  // namespace
 
 std::string utf16_to_utf8(const std::u16string& text) {
     try {
@@ -41,9 +18,7 @@ std::string utf16_to_utf8(const std::u16string& text) {
 
 bool is_utf8(std::string_view bytes) {
     while (!bytes.empty()) {
-        const std::size_t length = sequence_length(bytes);
-        if (length == 0) return false;
-        bytes.remove_prefix(length);
+        if (!support::take_character(bytes)) return false;
     }
     return true;
 }
@@ -100,30 +75,6 @@ bool TextLines::next(std::string& line) {
     if (next_ == '\r' && (next_ = take_unit()) != '\n') return true;
     if (next_ == '\n') next_ = take_unit();
     return true;
-}
-
-std::string without_controls(std::string_view text) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string shown;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        auto code = static_cast<unsigned char>(text[i]);
-        // U+0080 to U+009F: the second byte is the character's number.
-        const unsigned char next =
-            i + 1 < text.size() ? static_cast<unsigned char>(text[i + 1]) : 0;
-        const bool high = code == 0xC2 && next >= 0x80 && next < 0xA0;
-        if (!high && (code == '\t' || (code >= 0x20 && code != 0x7F))) {
-            shown += text[i];
-            continue;
-        }
-        if (high) {
-            code = next;
-            ++i;
-        }
-        shown += "\\x";
-        shown += digits[code >> 4];
-        shown += digits[code & 15];
-    }
-    return shown;
 }
 
 }  // namespace quorate::apps

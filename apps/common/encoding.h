@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "support/base64.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -45,13 +46,9 @@ private:
 using support::from_base64;
 using support::to_base64;
 
-/// UTF-8 as a terminal may show it: control characters, which could do anything there, are written
-/// as \x1b is. Tabs stay.
-std::string without_controls(std::string_view text);
-
-/// For a sentence.
+/// Returns `text` in quotes for an error message, shortened if it is overlong.
 inline std::string quoted(const std::string& text) {
-    return "\"" + text + "\"";
+    return '"' + support::shortened(text) + '"';
 }
 
 }  // namespace quorate::apps

@@ -6,6 +6,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
 #include "apps/common/option_words.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -326,9 +327,8 @@ Json describe_success(const CommandName& command) {
 
 Json describe_failure(const CommandName& command, std::string_view error,
                       const std::string& message) {
-    return {{"event", "reply"},   {"command", command.word},
-            {"seq", command.seq}, {"ok", false},
-            {"error", error},     {"message", translate_option_names(message)}};
+    return {{"event", "reply"}, {"command", command.word}, {"seq", command.seq},
+            {"ok", false},      {"error", error},          {"message", message_for_user(message)}};
 }
 
 std::string_view error_word(ErrorCode code) {
@@ -402,11 +402,11 @@ std::string format_line(Style style, const std::string& group, const Json& descr
     for (const auto& [field, value] : described.items()) {
         if (field != "event") line += "  " + field + ' ' + reader.read(field, value);
     }
-    // One event, one line, whatever a message holds.
+    // A service's events are its log, so each must be one harmless line, even in a pipe.
     for (char& c : line) {
         if (c == '\n' || c == '\r') c = ' ';
     }
-    return without_controls(line) + '\n';
+    return support::escaped(line, "\t") + '\n';
 }
 
 }  // namespace quorate::apps

@@ -2,6 +2,7 @@
 
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -35,9 +36,13 @@ ExitCode exit_code_of(const Error& error) {
     }
 }
 
+std::string error_line(const std::string& who, const std::string& message) {
+    return "quorate" + (who.empty() ? "" : ' ' + who) + ": " +
+           support::escaped(message_for_user(message)) + '\n';
+}
+
 void complain(const std::string& who, const std::string& sentence) {
-    std::cerr << "quorate" << (who.empty() ? "" : " ") << who << ": "
-              << translate_option_names(sentence) << '\n';
+    std::cerr << error_line(who, sentence);
 }
 
 }  // namespace quorate::apps

@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <chrono>
 
+#include "apps/common/terminal.h"
+
 namespace quorate::apps {
 
 LineSplitter::Line LineSplitter::take(std::size_t size) const {
@@ -42,11 +44,11 @@ void LineSplitter::end() {
     if (start_ < buffer_.size() ? buffer_.back() != '\n' : cut_.has_value()) buffer_ += '\n';
 }
 
-LineWriter::LineWriter(int fd) : fd_(fd) {
+LineWriter::LineWriter(int fd) : fd_(fd), is_terminal_(isatty(fd) != 0) {
     // Of a terminal that has stopped, poll(2) may say that it takes something, and write(2) then
     // waits for room for the rest. Opened once more it needn't, and is no different for whoever
     // else writes to it. Where that is not permitted (after su(1)), it is used as it is.
-    if (isatty(fd) == 0) return;
+    if (!is_terminal_) return;
     const std::string path = "/proc/self/fd/" + std::to_string(fd);
     own_ = open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (own_ >= 0) fd_ = own_;
@@ -58,7 +60,7 @@ LineWriter::~LineWriter() {
 
 void LineWriter::add(const std::string& line) {
     if (failure_ == 0) {
-        buffer_ += line;
+        buffer_ += is_terminal_ ? for_terminal(line) : line;
     } else {
         ++dropped_;
     }

@@ -45,6 +45,7 @@ public:
     LineWriter(const LineWriter&) = delete;
     LineWriter& operator=(const LineWriter&) = delete;
 
+    /// Queues `line`, escaped if the descriptor is a terminal.
     void add(const std::string& line);
     /// Writes what goes without waiting.
     void flush();
@@ -75,6 +76,7 @@ private:
 
     int own_ = -1;  ///< opened here, to be closed
     int fd_;
+    const bool is_terminal_;
     std::string buffer_;
     bool within_line_ = false;  ///< what was written last was no line's end
     int failure_ = 0;

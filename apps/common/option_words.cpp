@@ -1,6 +1,9 @@
 #include "apps/common/option_words.h"
 
+#include <cstddef>
 #include <string_view>
+
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -75,6 +78,18 @@ std::string translate_option_names(std::string message) {
         }
     }
     return message;
+}
+
+std::string message_for_user(const std::string& message) {
+    constexpr std::size_t max_word_bytes = 300;      // leaves a result of quoted() intact
+    constexpr std::size_t max_message_bytes = 1500;  // bounds an argument that has spaces
+    std::string result;
+    for (std::string_view rest = message; !rest.empty();) {
+        const std::string_view word = rest.substr(0, rest.find(' ', 1));
+        result += support::shortened(word, max_word_bytes);
+        rest.remove_prefix(word.size());
+    }
+    return translate_option_names(support::shortened(result, max_message_bytes));
 }
 
 }  // namespace quorate::apps

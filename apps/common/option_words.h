@@ -10,4 +10,8 @@ namespace quorate::apps {
 /// that is not in the table in option_words.cpp is left unchanged.
 std::string translate_option_names(std::string message);
 
+/// Returns an error message with its option names translated, and with any overlong argument that
+/// it repeats shortened.
+std::string message_for_user(const std::string& message);
+
 }  // namespace quorate::apps

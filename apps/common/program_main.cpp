@@ -6,8 +6,10 @@
 #include <cerrno>
 #include <exception>
 #include <iostream>
+#include <optional>
 #include <system_error>
 
+#include "apps/common/terminal.h"
 #include "quorate/safety.h"
 
 namespace quorate::apps {
@@ -18,7 +20,7 @@ namespace {
 /// of aborting.
 void end_on_broken_invariant(std::string_view where, std::string_view what) {
     const std::string line =
-        "quorate: internal error at " + std::string(where) + ": " + std::string(what) + '\n';
+        error_line("", "internal error at " + std::string(where) + ": " + std::string(what));
     (void)!write(STDERR_FILENO, line.data(), line.size());
     _exit(exit_internal);
 }
@@ -45,6 +47,8 @@ bool all_was_written() {
 
 int program_main(int argc, char** argv, int (*run)(const Arguments&)) {
     open_standard_descriptors();
+    std::optional<TerminalFilter> filter;
+    if (isatty(STDOUT_FILENO) != 0) filter.emplace(std::cout);
     set_check_handler(end_on_broken_invariant);
     try {
         const int code = run(argc > 0 ? Arguments(argv + 1, argv + argc) : Arguments());

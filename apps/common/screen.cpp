@@ -7,6 +7,8 @@
 #include <cctype>
 #include <cstdlib>
 
+#include "apps/common/terminal.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -38,7 +40,8 @@ Screen Screen::of(int fd) {
 
 std::string Screen::paint(Colour colour, std::string_view text) const {
     if (!has_colour) return std::string(text);
-    return "\x1b[" + std::to_string(static_cast<int>(colour)) + 'm' + std::string(text) + "\x1b[0m";
+    return own_escape() + '[' + std::to_string(static_cast<int>(colour)) + 'm' + std::string(text) +
+           own_escape() + "[0m";
 }
 
 std::string Screen::wrap(std::string_view text, std::size_t margin) const {

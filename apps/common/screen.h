@@ -20,6 +20,7 @@ struct Screen {
     /// terminal. A terminal gets colour unless NO_COLOR is non-empty or TERM is `dumb`.
     static Screen of(int fd);
 
+    /// Returns `text` in `colour`. Print the result through std::cout or a LineWriter (terminal.h).
     std::string paint(Colour colour, std::string_view text) const;
     /// Wraps the ASCII `text` between words. A number stays on the same line as a following "ms",
     /// or a following "s" that has a space after it. The first line is assumed to start at column

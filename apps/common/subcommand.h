@@ -106,8 +106,10 @@ Manual recover_manual();
 Manual backup_manual();
 Manual restore_manual();
 
-/// Writes "quorate WHO: SENTENCE" to standard error; one of the library's in the command line's
-/// words.
+/// Returns the line "quorate WHO: MESSAGE" for standard error, which is a log or a terminal. The
+/// message passes through message_for_user(), and is escaped so that it stays one line.
+std::string error_line(const std::string& who, const std::string& message);
+/// Writes error_line() to standard error.
 void complain(const std::string& who, const std::string& sentence);
 
 /// What becomes of a command line that is no options.

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "apps/common/option_words.h"
+#include "apps/common/subcommand.h"
 
 namespace quorate::apps {
 
@@ -67,8 +67,7 @@ void MemberOutput::notice_failure() {
 
 void MemberOutput::complain(const std::string& message) {
     errors_.resume();
-    if (!errors_.full())
-        errors_.add("quorate " + subcommand_ + ": " + translate_option_names(message) + '\n');
+    if (!errors_.full()) errors_.add(error_line(subcommand_, message));
     errors_.flush();
 }
 

@@ -3,7 +3,6 @@
 #include <iostream>
 #include <map>
 
-#include "apps/common/encoding.h"
 #include "apps/query/query_output.h"
 #include "apps/query/query_runner.h"
 
@@ -33,8 +32,7 @@ Result<std::string> find_survivor(const InspectCommandOptions& options) {
     for (const auto& [endpoint, name] : names_by_endpoint)
         found.append(found.empty() ? "" : ", ").append(name).append(" at ").append(endpoint);
     return Error{ErrorCode::bad_argument,
-                 "several members of " + options.inspector.group + " are running (" +
-                     without_controls(found) +
+                 "several members of " + options.inspector.group + " are running (" + found +
                      "): switch the other machine off, and name the survivor with --connect or "
                      "--config"};
 }
@@ -52,9 +50,9 @@ int order_to_continue_alone(const InspectCommandOptions& options) {
     if (!member) return end_with(command, member.error());
     const auto done = (*inspector)->continue_alone();
     if (!done) return end_with(command, done.error());
-    const std::string who = without_controls(member->name + " of " + member->group);
+    const std::string who = member->name + " of " + member->group;
     if (const std::optional<Error>& refusal = done->error) {
-        complain(command, who + ": " + without_controls(refusal->message));
+        complain(command, who + ": " + refusal->message);
         return refusal->code == ErrorCode::bad_argument ? exit_usage : exit_not_seen;
     }
     std::cout << (options.json ? json_line({{"group", member->group}, {"name", member->name}})

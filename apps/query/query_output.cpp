@@ -11,6 +11,7 @@
 #include "apps/common/machine_output.h"
 #include "apps/common/path_output.h"
 #include "apps/common/transfer_output.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -116,7 +117,7 @@ std::string readable_program(const standby::ProgramStatus& program, const Screen
     const Colour colour = is_well                                 ? Colour::green
                           : program.state == ProgramState::failed ? Colour::red
                                                                   : Colour::yellow;
-    return screen.paint(colour, to_string(program.state)) + without_controls(details_of(program));
+    return screen.paint(colour, to_string(program.state)) + support::escaped(details_of(program));
 }
 
 /// Returns nullopt for a group that has no programs and is no pair.
@@ -446,8 +447,7 @@ std::string readable_polls(const InspectedPolls& inspected) {
     for (const PollRecord& poll : inspected.polls) {
         text << wall_time(poll.opened_ns)
              << (poll.subject == Subject::action ? "  action " : "  vote ")
-             << apps::short_id(poll.poll.hex()) << ' '
-             << without_controls(describe_bytes(poll.topic).dump())
+             << apps::short_id(poll.poll.hex()) << ' ' << describe_bytes(poll.topic).dump()
              << (poll.topic_bytes > poll.topic.size() ? "...: " : ": ")
              << (poll.outcome ? to_string(*poll.outcome) : "open") << '\n';
         // A member that has restarted or lagged may know only the agreed action.
@@ -466,7 +466,7 @@ std::string readable_polls(const InspectedPolls& inspected) {
             text << "    action at " << inspected.name << ": " << to_string(poll.fate)
                  << (poll.lateness ? ", " + in_ms(*poll.lateness) + " late\n" : "\n");
         }
-        if (!poll.reason.empty()) text << "    reason: " << without_controls(poll.reason) << '\n';
+        if (!poll.reason.empty()) text << "    reason: " << poll.reason << '\n';
     }
     return text.str();
 }
@@ -476,7 +476,7 @@ std::string readable_history(const standby::Switchovers& history) {
     std::string text;
     for (const standby::Switchover& entry : history) {
         text +=
-            without_controls(wall_time(entry.time_ms * 1'000'000) + "  " +
+            support::escaped(wall_time(entry.time_ms * 1'000'000) + "  " +
                              (entry.from.empty() ? "" : entry.from + " -> ") + entry.to + "  " +
                              std::string(to_string(entry.cause)) +
                              (entry.detail.empty() ? "" : ": " + entry.detail) +

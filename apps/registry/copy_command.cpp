@@ -103,7 +103,7 @@ void write_copy_news(const CopyNews& news, bool json) {
         line = {{"caught_up", true}};
         text = "caught up";
     }
-    std::cout << (json ? json_line(line) : without_controls(text) + '\n') << std::flush;
+    std::cout << (json ? json_line(line) : text + '\n') << std::flush;
 }
 
 void write_copy_report(const CopyReport& report, const CopyCommandOptions& options) {
@@ -182,7 +182,7 @@ int run_copy(CopyCommandOptions options) {
     }
     const auto report = copy_registry(options.copy);
     if (!report) {
-        complain("registry", without_controls(report.error().message));
+        complain("registry", report.error().message);
         return exit_code_of(report.error());
     }
     write_copy_report(*report, options);

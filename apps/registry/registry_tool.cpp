@@ -13,6 +13,7 @@
 #include "apps/registry/registry_import.h"
 #include "apps/registry/registry_removal.h"
 #include "apps/registry/registry_watch.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -121,7 +122,8 @@ Result<> tree(const Tool& tool) {
         for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();
         if (!is_utf8(shown)) shown = std::to_string(node.data.size()) + " bytes";
         if (node.withheld) shown = "(withheld)";
-        std::cout << without_controls(node.path + (shown.empty() ? "" : "  ") + shown) << '\n';
+        std::cout << node.path << (shown.empty() ? "" : "  ") << support::escaped(shown, "\t")
+                  << '\n';
     }
     return Done{};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "apps/common/encoding.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -41,7 +42,7 @@ std::optional<standby::Assessment> Reporter::update(Duration now,
 void Reporter::set_program_text(std::string_view text) {
     // Truncate `text` to its valid UTF-8 prefix, because systemd ignores an invalid status line.
     while (!is_utf8(text)) text.remove_suffix(1);
-    program_text_ = without_controls(text);
+    program_text_ = support::escaped(text, "\t");
 }
 
 bool Reporter::standby_is_ready() const {

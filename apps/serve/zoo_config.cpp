@@ -48,7 +48,7 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
         if (error != std::errc() || end != last) {
             if (id) break;
             return wrong("myid must hold only the N from the server.N line for this server, not " +
-                         quoted(without_controls(word.substr(0, max_shown))));
+                         quoted(word.substr(0, max_shown)));
         }
         if (id && *id != number) {
             return wrong("myid holds both " + std::to_string(*id) + " and " + word + ": keep one");

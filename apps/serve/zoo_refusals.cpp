@@ -202,9 +202,9 @@ void refuse_misspelled_settings(ZooSettings& settings) {
             intended = "server.";
         }
         if (intended.empty() || is_without_effect(settings, intended, value)) continue;
-        settings.refuse(quoted(without_controls(name)),
-                        "is not a setting" + explain_near_miss(name, intended) + "; did you mean " +
-                            std::string(intended) + (intended.ends_with('.') ? "N?" : "?"));
+        settings.refuse(quoted(name), "is not a setting" + explain_near_miss(name, intended) +
+                                          "; did you mean " + std::string(intended) +
+                                          (intended.ends_with('.') ? "N?" : "?"));
     }
     for (const std::string& name : settings.overridden()) {
         if (!name.starts_with("server.")) continue;

@@ -278,7 +278,7 @@ void Steering::set_maintenance(const std::string& name, bool on) {
 void Steering::print(const std::string& name, const std::string& text) const {
     Json json{{"group", group_}, {"name", name}};
     if (const auto program = program_of(name)) add_program(json, *program);
-    std::cout << (options_.json ? standby::serialize(json) : without_controls(text)) << '\n';
+    std::cout << (options_.json ? standby::serialize(json) : text) << '\n';
 }
 
 int steer(const std::string& name, Manual (*manual)(), const Arguments& arguments,
@@ -289,7 +289,7 @@ int steer(const std::string& name, Manual (*manual)(), const Arguments& argument
             command(steering, options);
             return int{exit_ok};
         } catch (const Refusal& refusal) {
-            complain(name, without_controls(refusal.message));
+            complain(name, refusal.message);
             return int{exit_not_seen};
         } catch (const Error& error) {
             return end_with(name, error);

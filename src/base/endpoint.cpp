@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "support/address_lookup.h"
+#include "support/safe_text.h"
 
 namespace quorate::base {
 
@@ -80,8 +81,8 @@ std::optional<Error> find_padded_host(std::string_view option, std::string_view 
     const auto parts = split(address.substr(address.starts_with(scheme) ? scheme.size() : 0));
     const auto problem = parts ? support::find_octal_problem(parts->host) : std::nullopt;
     if (!problem) return std::nullopt;
-    return Error{ErrorCode::bad_argument,
-                 std::string(option) + " (" + std::string(address) + ") is invalid: " + *problem};
+    return Error{ErrorCode::bad_argument, std::string(option) + " (" + support::excerpt(address) +
+                                              ") is invalid: " + *problem};
 }
 
 }  // namespace quorate::base

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "support/safe_text.h"
+
 namespace quorate {
 
 std::string_view to_string(LogModule module) {
@@ -61,7 +63,7 @@ std::string all_names(std::size_t count) {
 
 Error no_levels(std::string_view text) {
     return {ErrorCode::bad_argument,
-            "invalid log level \"" + std::string(text) +
+            "invalid log level \"" + support::excerpt(text) +
                 "\": expected LEVEL or MODULE=LEVEL,... where LEVEL is one of " +
                 all_names<LogLevel>(log_levels) + " and MODULE is one of " +
                 all_names<LogModule>(log_modules)};

@@ -5,6 +5,7 @@
 #include "base/wildcard_host.h"
 #include "quorate/spec.h"
 #include "support/address_lookup.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -30,7 +31,7 @@ std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
                        " endpoints, but the limit is 3");
     }
     for (const std::string& endpoint : further) {
-        const std::string named = "also_advertise (" + endpoint + ")";
+        const std::string named = "also_advertise (" + support::excerpt(endpoint) + ")";
         if (!base::is_dialable(endpoint) || has_wildcard_host(endpoint)) {
             return invalid(named + " must be tcp://HOST:PORT, with a host that is no wildcard " +
                            "and a port from 1 to 65535");
@@ -42,7 +43,8 @@ std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
     }
     if (!has_wildcard_host(options.listen) || base::parse_endpoint(options.listen)->port == 0) {
         return invalid("also_advertise needs a fixed port on all networks: change " +
-                       ("MemberOptions::listen (" + options.listen) + ") to tcp://0.0.0.0:PORT");
+                       ("MemberOptions::listen (" + support::excerpt(options.listen)) +
+                       ") to tcp://0.0.0.0:PORT");
     }
     return std::nullopt;
 }
@@ -66,19 +68,19 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
     if (auto problem = find_padded_address(options)) return problem;
     if (!base::parse_endpoint(options.listen)) {
         return Error{ErrorCode::bad_argument,
-                     "MemberOptions::listen (" + options.listen +
+                     "MemberOptions::listen (" + support::excerpt(options.listen) +
                          ") must be tcp://HOST:PORT, with a port from 0 to 65535"};
     }
     if (!options.advertise.empty() && !base::is_dialable(options.advertise)) {
         return Error{ErrorCode::bad_argument,
-                     "MemberOptions::advertise (" + options.advertise +
+                     "MemberOptions::advertise (" + support::excerpt(options.advertise) +
                          ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
     }
     if (auto problem = find_problem_in_networks(options)) return problem;
     for (const std::string& seed : options.seeds) {
         if (base::is_dialable(seed)) continue;
         return Error{ErrorCode::bad_argument,
-                     "MemberOptions::seeds (" + seed +
+                     "MemberOptions::seeds (" + support::excerpt(seed) +
                          ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
     }
     // A beacon is only a hint, so a member never waits for its name to be resolved.
@@ -87,14 +89,15 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
         (!beacon || beacon->port == 0 || !support::is_numeric_host(beacon->host))) {
         return Error{
             ErrorCode::bad_argument,
-            "MemberOptions::beacon (" + options.beacon +
+            "MemberOptions::beacon (" + support::excerpt(options.beacon) +
                 ") must be HOST:PORT with a numeric IP address and a port from 1 to 65535, "
                 "or off (an empty string in the API)"};
     }
     if (options.beacon_interface.size() > longest_interface ||
         options.beacon_interface.find('/') != std::string::npos) {
         return Error{ErrorCode::bad_argument,
-                     "MemberOptions::beacon_interface (" + options.beacon_interface +
+                     "MemberOptions::beacon_interface (" +
+                         support::excerpt(options.beacon_interface) +
                          ") must be a network interface name, as listed by `ip link`"};
     }
     return std::nullopt;

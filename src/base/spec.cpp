@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/voters.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -144,7 +145,8 @@ std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupS
 
 std::optional<Error> find_problem_in_name(const std::string& part) {
     if (base::is_identifier(part)) return std::nullopt;
-    return Error{ErrorCode::bad_argument, "invalid group type or instance \"" + part +
+    return Error{ErrorCode::bad_argument, "invalid group type or instance \"" +
+                                              support::excerpt(part) +
                                               "\": expected 1 to 64 letters, digits, '_' or '-'"};
 }
 

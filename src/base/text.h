@@ -10,9 +10,6 @@
 
 namespace quorate::base {
 
-/// Takes one character off the front of well-formed UTF-8 (RFC 3629: no overlong forms, no
-/// surrogates, nothing over U+10FFFF) that isn't empty; nothing if there is none.
-std::optional<std::uint32_t> take_character(std::string_view& text);
 /// The number of characters of well-formed UTF-8 without control characters; nothing if it isn't
 /// that.
 std::optional<std::size_t> count_printable(std::string_view text);
@@ -22,8 +19,8 @@ bool is_name(std::string_view text);
 bool is_group_name(std::string_view text);
 /// Whether `part` is 1 to 64 of letters, digits, `_`, `-`.
 bool is_identifier(std::string_view part);
-/// Returns the first `max_bytes` of `text` in quotes, as printable ASCII, so that text from outside
-/// cannot forge a log line.
+/// Returns the first `max_bytes` of `text` as a quoted, printable field of a log line. Quotes in
+/// `text` are escaped, so that it cannot forge the line's other fields.
 std::string quote_for_log(std::string_view text, std::size_t max_bytes = 256);
 /// "150", "0.25": milliseconds, as the options that end in -ms are given.
 std::string in_milliseconds(std::chrono::nanoseconds time);

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "c/boundary.h"
+#include "support/safe_text.h"
 
 using namespace quorate;
 using namespace quorate::c;
@@ -77,7 +78,8 @@ struct StringSetter {
         field = static_cast<Enum>(found - words.begin());
     }
     [[noreturn]] void expected(const std::string& words) const {
-        reject("invalid " + std::string(name) + " \"" + value + "\": expected one of " + words);
+        reject("invalid " + std::string(name) + " \"" + support::excerpt(value) +
+               "\": expected one of " + words);
     }
 };
 
@@ -129,7 +131,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "worker_cpu") return set(member.real_time.group.cpus);
     if (name == "action_priority") return set(member.real_time.action.priority);
     if (name == "action_cpu") return set(member.real_time.action.cpus);
-    reject("\"" + std::string(name) + "\" is not an integer option: see docs/how-to/c.md");
+    reject("\"" + support::excerpt(name) + "\" is not an integer option: see docs/how-to/c.md");
 }
 
 void set_option(quorate_options& options, std::string_view name, const char* value) {
@@ -157,7 +159,7 @@ void set_option(quorate_options& options, std::string_view name, const char* val
     if (name == "token_file") return set(member.security.token, load_token(value));
     if (name == "worker_policy") return set(member.real_time.group.policy);
     if (name == "action_policy") return set(member.real_time.action.policy);
-    reject("\"" + std::string(name) + "\" is not a string option: see docs/how-to/c.md");
+    reject("\"" + support::excerpt(name) + "\" is not a string option: see docs/how-to/c.md");
 }
 
 }  // namespace

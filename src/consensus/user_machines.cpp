@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "consensus/commands.h"
+#include "support/safe_text.h"
 
 namespace quorate::consensus {
 
@@ -367,7 +368,7 @@ const UserMachine* UserMachines::find(std::string_view name) const {
 std::optional<Error> UserMachines::check_name(std::string_view name) const {
     if (!base::is_identifier(name)) {
         return Error{ErrorCode::bad_argument,
-                     "invalid state machine name \"" + std::string(name) +
+                     "invalid state machine name \"" + support::excerpt(name) +
                          "\": expected 1 to 64 letters, digits, '_' or '-'"};
     }
     if (machines_.size() < max_machines || find(name) != nullptr) return std::nullopt;

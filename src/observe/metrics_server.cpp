@@ -14,6 +14,7 @@
 #include "net/addresses/resolver.h"
 #include "observe/metrics_text.h"
 #include "observe/scrape_handler.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -88,9 +89,9 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
                                                             std::vector<const Group*> groups) {
     auto where = base::parse_host_port(address);
     if (!where) {
-        return Error{
-            ErrorCode::bad_argument,
-            "invalid address \"" + address + "\" for MetricsServer::start: expected HOST:PORT"};
+        return Error{ErrorCode::bad_argument,
+                     "invalid address \"" + support::excerpt(address) +
+                         "\" for MetricsServer::start: expected HOST:PORT"};
     }
     if (auto padded = base::find_padded_host("the address for MetricsServer::start", address))
         return *padded;

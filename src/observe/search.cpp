@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "io/monotonic_clock.h"
 #include "observe/beacon_listener.h"
+#include "support/safe_text.h"
 
 namespace quorate::observe {
 
@@ -181,14 +182,15 @@ std::optional<Error> find_problem_in(const InspectorOptions& options) {
     if (!options.endpoint.empty() && !base::is_dialable(options.endpoint)) {
         return bad(
             "InspectorOptions::endpoint must be tcp://HOST:PORT with a port other than 0, not \"" +
-            options.endpoint + "\"");
+            support::excerpt(options.endpoint) + "\"");
     }
     if (auto padded = base::find_padded_host("InspectorOptions::endpoint", options.endpoint))
         return padded;
     if (auto padded = base::find_padded_host("InspectorOptions::listen", options.listen))
         return padded;
     if (!options.group.empty() && !base::is_group_name(options.group)) {
-        return bad("InspectorOptions::group must be TYPE.INSTANCE, not \"" + options.group + "\"");
+        return bad("InspectorOptions::group must be TYPE.INSTANCE, not \"" +
+                   support::excerpt(options.group) + "\"");
     }
     if (options.endpoint.empty() && options.beacon.empty() && options.seeds.empty()) {
         return bad(

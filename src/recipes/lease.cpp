@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "recipes/until_known.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -35,9 +36,9 @@ public:
 
     void begin() {
         if (options_.holder.empty() || options_.holder.find('/') != std::string::npos) {
-            return end(
-                Error{ErrorCode::bad_argument, "invalid lease holder \"" + options_.holder +
-                                                   "\": expected a non-empty name without /"});
+            return end(Error{ErrorCode::bad_argument,
+                             "invalid lease holder \"" + support::excerpt(options_.holder) +
+                                 "\": expected a non-empty name without /"});
         }
         if (options_.length <= Duration::zero()) {
             return end(Error{ErrorCode::bad_argument,

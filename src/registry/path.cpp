@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <string>
 
-#include "base/text.h"
+#include "support/utf8.h"
 
 namespace quorate::registry {
 
 bool is_valid_component(std::string_view name) {
     if (name.empty() || name == "." || name == ".." || name.size() >= max_path_bytes) return false;
     while (!name.empty()) {
-        const auto character = base::take_character(name);
+        const auto character = support::take_character(name);
         if (!character || *character == '/') return false;
         const bool control = *character < 0x20 || (*character >= 0x7F && *character < 0xA0);
         const bool private_use = *character >= 0xE000 && *character <= 0xF8FF;

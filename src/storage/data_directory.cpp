@@ -19,6 +19,7 @@
 #include "storage/recovery.h"
 #include "storage/refounding.h"
 #include "storage/replaced_files.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -213,7 +214,7 @@ Result<BackupInfo> restore_data(const std::string& file, const std::string& path
                                 const std::string& group) {
     if (!group.empty() && !is_group_name(group)) {
         return Error{ErrorCode::bad_argument,
-                     "invalid group name \"" + group +
+                     "invalid group name \"" + support::excerpt(group) +
                          "\": expected TYPE.INSTANCE, each of 1 to 64 letters, digits, '_' or '-'"};
     }
     const auto backup = storage::read_backup(file);

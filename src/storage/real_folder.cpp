@@ -17,6 +17,7 @@
 
 #include "storage/blocks.h"
 #include "storage/file_names.h"
+#include "support/safe_text.h"
 
 namespace quorate::storage {
 
@@ -160,7 +161,7 @@ Result<> make_folders(const std::filesystem::path& path) {
 
 Error file_error(const std::string& what, const std::string& path, int why) {
     return {ErrorCode::unusable_data,
-            what + " " + path + ": " + std::strerror(why) + next_step_after(why)};
+            what + " " + support::excerpt(path) + ": " + std::strerror(why) + next_step_after(why)};
 }
 
 Result<> make_subdirectory(const std::string& path, const std::string& name) {

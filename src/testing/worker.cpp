@@ -6,6 +6,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/escaping_sink.h"
 #include "storage/startup.h"
 #include "testing/sim/packet_transport.h"
 #include "testing/simulation.h"
@@ -98,6 +99,7 @@ Result<> Worker::start(group::LoopOptions options) {
             record(std::string(to_string(line.level)) + ": " + line.text);
         };
     }
+    options.member.log.sink = base::escaping_sink(std::move(options.member.log.sink));
     simulation_.network().listen(life_, process_.host().node, transport_->endpoint(),
                                  options_.link_messages, simulation_.number_of(group_));
     loop_ = std::make_unique<group::GroupLoop>(std::move(options), clock_, *transport_, mailbox_,

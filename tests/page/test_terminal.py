@@ -1,6 +1,7 @@
-"""Output on a terminal is wrapped to its width, and coloured unless colour is disabled."""
+"""Output on a terminal is escaped, wrapped to its width, and coloured unless colour is disabled."""
 
 import contextlib
+import json
 import os
 import re
 import subprocess
@@ -15,7 +16,7 @@ COLOUR = re.compile(r"\x1b\[\d+m")
 def on_terminal(columns: int, *arguments: str, **environment: str) -> str:
     screen, terminal = os.openpty()
     termios.tcsetwinsize(terminal, (24, columns))
-    process = subprocess.Popen([QUORATE, *arguments], stdout=terminal,
+    process = subprocess.Popen([QUORATE, *arguments], stdin=subprocess.DEVNULL, stdout=terminal,
                                env={**os.environ, "TERM": "xterm", "NO_COLOR": "", **environment})
     os.close(terminal)
     shown = b""
@@ -46,3 +47,38 @@ def test_status_is_coloured_only_on_a_terminal_that_allows_it(plant: Plant) -> N
     assert "\x1b" not in on_terminal(80, *status, NO_COLOR="1") + on_terminal(80, *status, TERM="dumb")
     assert "\x1b" not in on_terminal(80, *status, "--json")
     assert b"\x1b" not in subprocess.check_output([QUORATE, *status])
+
+
+HOSTILE = "a\x1b[31m\r\x7f\x9b\u202e\té\nb"
+
+
+def test_registry_data_is_escaped_on_a_terminal_and_exact_in_a_pipe(plant: Plant) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    ada.ask("create /x")
+    connect = ("--connect", ada.endpoint)
+    data = HOSTILE.encode() + b"\xff\n"
+    subprocess.run([QUORATE, "registry", "set", "/x", data, *connect], check=True)
+    assert subprocess.check_output([QUORATE, "registry", "get", "/x", *connect]) == data
+    assert on_terminal(80, "registry", "get", "/x", *connect) == "a\\x1b[31m\\x0d\\u007f\\u009b\\u202e\té\r\nb\\xff\r\n"
+
+
+def test_json_on_a_terminal_is_escaped_and_keeps_its_value(plant: Plant) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    ada.ask("create /x")
+    connect = ("--connect", ada.endpoint)
+    subprocess.run([QUORATE, "registry", "set", "/x", HOSTILE, *connect], check=True)
+    shown = on_terminal(80, "registry", "get", "/x", "--json", *connect)
+    assert shown.strip().isprintable()
+    assert json.loads(shown)["data"] == HOSTILE
+
+
+def test_names_and_paths_cannot_reorder_text_on_a_terminal(plant: Plant) -> None:
+    [ada] = plant.start(["a\u202eda"], "--size", "1")
+    ada.ask("create /a\u202eda")
+    commands = [(*words, "--connect", ada.endpoint) for words in (["status"], ["members"], ["registry", "ls", "/"])]
+    for command in commands:
+        assert "a\u202eda" in subprocess.check_output([QUORATE, *command], encoding="utf-8")
+    member = ("member", "--group", "plant.B", "--beacon", "off", "--name", "a\u202eda")
+    for command in (*commands, member, (*member, "--json")):
+        shown = on_terminal(80, *command)
+        assert "a\\u202eda" in shown and "\u202e" not in shown

@@ -6,6 +6,7 @@
 #include "consensus/state_machine.h"
 #include "group/component/group_impl.h"
 #include "registry/limits.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -316,7 +317,7 @@ Request Group::unsubscribe(std::string topic, Completion done) {
 Request Group::set_property(std::string name, std::string value, Completion done) {
     Property property{std::move(name), std::move(value)};
     if (property.name == consensus::tie_breaker_property().name) {
-        return Error{ErrorCode::bad_argument, "the property \"" + property.name +
+        return Error{ErrorCode::bad_argument, "the property \"" + support::excerpt(property.name) +
                                                   "\" is reserved: set MemberOptions::tie_breaker"};
     }
     if (!consensus::is_property(property)) {

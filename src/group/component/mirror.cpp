@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "group/component/group_impl.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -17,7 +18,7 @@ public:
         : link_(group.link()), clock_(group.host_clock()) {
         if (!base::is_identifier(name)) {
             rejection_ = Error{ErrorCode::bad_argument,
-                               "invalid mirror name \"" + name +
+                               "invalid mirror name \"" + support::excerpt(name) +
                                    "\": expected 1 to 64 letters, digits, '_' or '-'"};
         } else if (capacity < 1 || capacity > max_mirror_bytes) {
             rejection_ = Error{ErrorCode::bad_argument, "invalid mirror capacity " +

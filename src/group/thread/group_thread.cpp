@@ -11,6 +11,7 @@
 
 #include "base/block_owner.h"
 #include "base/check.h"
+#include "base/escaping_sink.h"
 #include "base/large_blocks.h"
 #include "base/recycling.h"
 #include "group/loop/group_loop.h"
@@ -254,6 +255,7 @@ Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Sha
         if (!shared.default_log) shared.default_log = default_log_sink();
         options.member.log.sink = shared.default_log;
     }
+    options.member.log.sink = base::escaping_sink(std::move(options.member.log.sink));
     limit_malloc_arenas(options.member);
     if (!shared.inproc) {
         const SmallDefaultStack for_libzmq(options.member);

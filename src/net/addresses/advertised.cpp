@@ -4,6 +4,7 @@
 
 #include "base/endpoint.h"
 #include "net/addresses/interfaces.h"
+#include "support/safe_text.h"
 
 namespace quorate::net {
 
@@ -78,7 +79,7 @@ Result<std::string> choose_advertised(const std::string& bound, const std::strin
                                       const PeerLocationHints& surroundings) {
     if (!advertise.empty() && !base::is_dialable(advertise)) {
         return Error{ErrorCode::bad_argument,
-                     "invalid MemberOptions::advertise \"" + advertise +
+                     "invalid MemberOptions::advertise \"" + support::excerpt(advertise) +
                          "\": expected tcp://HOST:PORT with a port other than 0"};
     }
     const std::string& configured = advertise.empty() ? bound : advertise;

@@ -8,6 +8,7 @@
 #include "io/machine_refusals.h"
 #include "net/addresses/interfaces.h"
 #include "net/addresses/resolver.h"
+#include "support/safe_text.h"
 
 namespace quorate::net {
 
@@ -36,13 +37,14 @@ std::optional<SocketAddress> address_of_host(const HostPort& where) {
 }  // namespace
 
 Error cannot_bind(const ConfiguredAddress& given, const char* why) {
-    return {ErrorCode::cannot_bind, "cannot listen on " + given.address + ": " + why +
-                                        "; choose another address or port with " + given.option};
+    return {ErrorCode::cannot_bind, "cannot listen on " + support::excerpt(given.address) + ": " +
+                                        why + "; choose another address or port with " +
+                                        given.option};
 }
 
 Error cannot_bind(const ConfiguredAddress& given, int error) {
     if (error == EMFILE || error == ENFILE) {
-        return io::no_descriptors("listening on " + given.address);
+        return io::no_descriptors("listening on " + support::excerpt(given.address));
     }
     return cannot_bind(given, std::strerror(error));
 }
@@ -55,8 +57,9 @@ Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAd
 Result<Fd> listen_on(const std::string& listen, std::uint8_t dscp) {
     const auto where = base::parse_endpoint(listen);
     if (!where) {
-        return Error{ErrorCode::bad_argument,
-                     "invalid listen address \"" + listen + "\": expected tcp://HOST:PORT"};
+        return Error{ErrorCode::bad_argument, "invalid listen address \"" +
+                                                  support::excerpt(listen) +
+                                                  "\": expected tcp://HOST:PORT"};
     }
     return listen_on(*where, {listen}, dscp);
 }

@@ -5,6 +5,7 @@
 #include "net/addresses/listening.h"
 #include "quorate/address.h"
 #include "support/address_lookup.h"
+#include "support/safe_text.h"
 
 namespace quorate {
 
@@ -26,7 +27,8 @@ Result<std::string> find_host(const std::string& given) {
     for (const net::Interface& each : net::interfaces()) {
         if (each.up && fnmatch(given.c_str(), each.address.c_str(), 0) == 0) return each.address;
     }
-    return Error{ErrorCode::bad_argument, "no address of this machine matches " + given};
+    return Error{ErrorCode::bad_argument,
+                 "no address of this machine matches " + support::excerpt(given)};
 }
 
 Result<std::uint16_t> find_free_port() {
@@ -40,10 +42,11 @@ Result<std::uint16_t> find_free_port() {
 Result<std::string> address(const std::string& part) {
     auto where = base::parse_partial_address(part);
     if (const auto padded = where ? support::find_octal_problem(where->host) : std::nullopt)
-        return Error{ErrorCode::bad_argument, "invalid address \"" + part + "\": " + *padded};
-    if (!where || (where->ipv6() && !net::numeric_address(*where))) {
         return Error{ErrorCode::bad_argument,
-                     "invalid address \"" + part + "\": expected HOST, PORT or HOST:PORT"};
+                     "invalid address \"" + support::excerpt(part) + "\": " + *padded};
+    if (!where || (where->ipv6() && !net::numeric_address(*where))) {
+        return Error{ErrorCode::bad_argument, "invalid address \"" + support::excerpt(part) +
+                                                  "\": expected HOST, PORT or HOST:PORT"};
     }
     auto host = find_host(where->host);
     if (!host) return host.error();

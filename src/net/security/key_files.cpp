@@ -16,6 +16,7 @@
 
 #include "base/file_text.h"
 #include "net/addresses/address.h"
+#include "support/safe_text.h"
 #include "support/trim.h"
 
 namespace quorate::net {
@@ -111,7 +112,8 @@ Error cannot_write(const std::string& file, int error) {
                                                   " already exists, and key and token files are "
                                                   "never overwritten: choose another name"};
     }
-    return Error{ErrorCode::bad_argument, "cannot write " + file + ": " + reason(error)};
+    return Error{ErrorCode::bad_argument,
+                 "cannot write " + support::excerpt(file) + ": " + reason(error)};
 }
 
 /// The secret that `find` sees in the file's content, if that is nobody else's business.
@@ -121,21 +123,21 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
     struct stat state {};
     if (stat(file.c_str(), &state) != 0) {
         return Error{ErrorCode::bad_argument,
-                     option + " (" + file + ") cannot be read: " + reason(errno)};
+                     option + " (" + support::excerpt(file) + ") cannot be read: " + reason(errno)};
     }
     std::error_code error;
     auto content = read_small_file(file, error);
     if (!content) {
         return Error{ErrorCode::bad_argument,
-                     option + " (" + file +
+                     option + " (" + support::excerpt(file) +
                          ") cannot be read: expected a readable regular file of at most 4 KiB"};
     }
     Result<std::string> secret = find(*content);
     // Only then: nobody should protect a file that is the wrong one.
     if (secret && (state.st_mode & S_IROTH) != 0) {
-        return Error{
-            ErrorCode::bad_argument,
-            option + " (" + file + ") is readable by all users: restrict it with chmod 600"};
+        return Error{ErrorCode::bad_argument,
+                     option + " (" + support::excerpt(file) +
+                         ") is readable by all users: restrict it with chmod 600"};
     }
     return secret;
 }
@@ -143,7 +145,8 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
 Result<std::string> find_secret_key(const std::string& file, const std::string& content) {
     const auto values = values_of(content, secret_key_name);
     const auto refuse = [&](const std::string& why) {
-        return Error{ErrorCode::bad_argument, "Security::secret_key (" + file + ")" + why};
+        return Error{ErrorCode::bad_argument,
+                     "Security::secret_key (" + support::excerpt(file) + ")" + why};
     };
     if (values.empty() && find_value(content, public_key_name)) {
         return refuse(" contains a public key: the secret key is in the file without .pub");
@@ -167,12 +170,13 @@ Result<std::string> find_secret_key(const std::string& file, const std::string& 
 Result<std::string> find_token(const std::string& file, std::string_view content) {
     const std::string token(trimmed(take_line(content)));
     if (token.empty()) {
-        return Error{
-            ErrorCode::bad_argument,
-            "Security::token (" + file + ") has an empty first line: expected the token there"};
+        return Error{ErrorCode::bad_argument,
+                     "Security::token (" + support::excerpt(file) +
+                         ") has an empty first line: expected the token there"};
     }
     if (const char* why = why_no_token(token)) {
-        return Error{ErrorCode::bad_argument, "Security::token (" + file + "), line 1 " + why +
+        return Error{ErrorCode::bad_argument, "Security::token (" + support::excerpt(file) +
+                                                  "), line 1 " + why +
                                                   ": the first line must contain only the token"};
     }
     return token;

@@ -8,6 +8,7 @@
 
 #include "base/little_endian.h"
 #include "base/text.h"
+#include "support/safe_text.h"
 
 namespace quorate::net {
 
@@ -126,7 +127,7 @@ std::error_code KeyRing::read_folder(const std::string& prefix, base::Nanos now,
 Result<KeyRing::Reading> KeyRing::read(base::Nanos now) const {
     const auto refuse = [this](const std::string& why) {
         return Error{ErrorCode::bad_argument,
-                     "Security::authorized_keys (" + directory_ + ") " + why};
+                     "Security::authorized_keys (" + support::excerpt(directory_) + ") " + why};
     };
     Reading reading;
     if (const auto error = read_folder("", now, reading))

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "support/safe_text.h"
 #include "zookeeper/copying/pass.h"
 
 namespace quorate {
@@ -210,13 +211,14 @@ private:
 std::optional<std::string> find_problem_in(const CopyOptions& options, const Location& from,
                                            const Location& to) {
     if (!options.path.starts_with('/')) {
-        return "invalid path \"" + options.path + "\": expected a leading /";
+        return "invalid path \"" + support::excerpt(options.path) + "\": expected a leading /";
     }
     if (options.dry_run && options.follow_while) return "cannot combine a dry run with follow mode";
     for (const auto& [one, other] : options.identities) {
         if (one.find(':') == std::string::npos || other.find(':') == std::string::npos) {
             return "CopyOptions::identities has the invalid identity \"" +
-                   (one.find(':') == std::string::npos ? one : other) + "\": expected SCHEME:ID";
+                   support::excerpt(one.find(':') == std::string::npos ? one : other) +
+                   "\": expected SCHEME:ID";
         }
     }
     const bool share_a_server =

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "registry/path.h"
+#include "support/safe_text.h"
 
 namespace quorate::copying {
 
@@ -56,7 +57,8 @@ Result<Location> Location::parse(const std::string& servers, const std::string& 
         auto server = base::parse_host_port(one);
         if (!server) server = base::parse_host_port(one + ":2181");
         if (!server || server->port == 0) {
-            return Error{ErrorCode::bad_argument, "invalid server list \"" + servers +
+            return Error{ErrorCode::bad_argument, "invalid server list \"" +
+                                                      support::excerpt(servers) +
                                                       "\": expected HOST:PORT,...[/CHROOT]"};
         }
         if (auto padded = base::find_padded_host("the server", server->text())) return *padded;
@@ -66,7 +68,8 @@ Result<Location> Location::parse(const std::string& servers, const std::string& 
     for (const std::string& part : {servers.substr(slash), path}) {
         if (part.empty() || part == "/") continue;
         if (const auto problem = registry::find_problem_in_path(part)) {
-            return Error{ErrorCode::bad_argument, "\"" + part + "\": " + problem->message};
+            return Error{ErrorCode::bad_argument,
+                         "\"" + support::excerpt(part) + "\": " + problem->message};
         }
         place.top += part;
     }

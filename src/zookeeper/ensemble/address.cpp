@@ -5,6 +5,7 @@
 
 #include "base/endpoint.h"
 #include "registry/path.h"
+#include "support/safe_text.h"
 
 namespace quorate::ensemble {
 
@@ -15,7 +16,7 @@ constexpr std::string_view usual_port = ":2181";
 
 Error unreadable_address(std::string_view where, const std::string& why) {
     return {ErrorCode::bad_argument,
-            "invalid ensemble address \"" + std::string(where) + "\": " + why};
+            "invalid ensemble address \"" + support::excerpt(where) + "\": " + why};
 }
 
 bool is_port(std::string_view text) {

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "support/address_lookup.h"
+#include "support/safe_text.h"
 
 namespace quorate::zookeeper {
 
@@ -57,8 +58,8 @@ Peer peer_of(const sockaddr_storage& from) {
 
 Error cannot_listen(const std::string& host, std::uint16_t port, const char* why) {
     return {ErrorCode::cannot_bind, "cannot listen for ZooKeeper clients on " +
-                                        (host.empty() ? "*" : host) + ':' + std::to_string(port) +
-                                        ": " + why};
+                                        (host.empty() ? "*" : support::excerpt(host)) + ':' +
+                                        std::to_string(port) + ": " + why};
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/buffer.h"
+#include "support/safe_text.h"
 
 #if QUORATE_HAS_OPENSSL
 #include <openssl/bio.h>
@@ -44,7 +45,8 @@ Error unusable(const std::string& file, const char* what) {
     std::array<char, 256> why{};
     ERR_error_string_n(ERR_peek_last_error(), why.data(), why.size());
     ERR_clear_error();
-    return {ErrorCode::bad_argument, "cannot use " + file + " as " + what + ": " + why.data()};
+    return {ErrorCode::bad_argument,
+            "cannot use " + support::excerpt(file) + " as " + what + ": " + why.data()};
 }
 
 bool is_pkcs12(std::string_view file) {

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "support/safe_text.h"
 #include "zookeeper/server/lists.h"
 
 namespace quorate {
@@ -73,14 +74,14 @@ Result<EnsembleConfig> parse_ensemble(std::string_view text) {
                             ? number_in<std::uint64_t>(std::string_view(name).substr(prefix.size()))
                             : std::nullopt;
         if (!id) {
-            return Error{
-                ErrorCode::bad_argument,
-                name + " is not a valid server key: expected server.N, where N is a number"};
+            return Error{ErrorCode::bad_argument,
+                         support::excerpt(name) +
+                             " is not a valid server key: expected server.N, where N is a number"};
         }
         const auto server = server_in(value);
         if (!server) {
             return Error{ErrorCode::bad_argument,
-                         name + " has the invalid value \"" + std::string(value) +
+                         name + " has the invalid value \"" + support::excerpt(value) +
                              "\": expected HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]"};
         }
         if (ensemble.servers.emplace(*id, *server).first->second != *server) {

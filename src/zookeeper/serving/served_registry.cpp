@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/escaping_sink.h"
 #include "group/component/coordinator_impl.h"
 #include "group/component/deployment.h"
 #include "group/thread/stderr_log.h"
@@ -14,6 +15,7 @@
 #include "quorate/zookeeper_servers.h"
 #include "registry/limits.h"
 #include "support/client_logins.h"
+#include "support/safe_text.h"
 #include "zookeeper/serving/member_metrics.h"
 
 namespace quorate::serving {
@@ -45,8 +47,8 @@ std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
     for (const std::string& scheme : options.needed_schemes) {
         if (std::find(known.begin(), known.end(), scheme) != known.end()) continue;
         return Error{ErrorCode::bad_argument,
-                     "ServeOptions::needed_schemes has the unsupported scheme \"" + scheme +
-                         "\": expected digest, x509 or ip"};
+                     "ServeOptions::needed_schemes has the unsupported scheme \"" +
+                         support::excerpt(scheme) + "\": expected digest, x509 or ip"};
     }
     return std::nullopt;
 }
@@ -58,7 +60,8 @@ ServedRegistry::ServedRegistry(group::ServingBackend group, std::string name, st
     : group_(std::move(group)),
       name_(std::move(name)),
       component_(std::move(component)),
-      log_{options.log.levels, options.log.sink ? options.log.sink : group::default_log_sink()},
+      log_{options.log.levels,
+           base::escaping_sink(options.log.sink ? options.log.sink : group::default_log_sink())},
       on_status_(options.on_status),
       began_(group::read_elapsed()),
       mode_([this](const std::function<void(bool)>& done) { sync(done); }),

@@ -37,8 +37,7 @@ TEST(ErrorWord, DistinguishesARefusalFromAnUnknownOutcome) {
 
 TEST(ReadableLine, EscapesTerminalControlCharacters) {
     EXPECT_EQ(read({{"event", "message"}, {"data", "a\nb \x1b[2J \x7f \xc2\x9b \xc3\xa9"}}),
-              "message  data a b \\x1b[2J \\x7f \\x9b \xc3\xa9\n");
-    EXPECT_EQ(without_controls("\xc2"), "\xc2");
+              "message  data a b \\x1b[2J \\u007f \\u009b \xc3\xa9\n");
 }
 
 }  // namespace
