@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "apps/common/encoding.h"
 #include "apps/common/nearest.h"
 
 namespace quorate::apps {
@@ -27,6 +28,23 @@ std::vector<std::string> names_of(const po::options_description& described) {
     return names;
 }
 
+bool takes_path(const std::string& option) {
+    return option.ends_with("file") || option.ends_with("-dir") || option == "config" ||
+           option == "key" || option == "authorized-keys" || option == "input" ||
+           option == "output";
+}
+
+/// Rejects a path that starts with ~. Shells do not expand the ~ in --data-dir=~/plant.
+void refuse_unexpanded_home(const po::option& option) {
+    if (!takes_path(option.string_key) || option.value.empty()) return;
+    const std::string& path = option.value.front();
+    if (!path.starts_with('~')) return;
+    throw po::error((option.position_key < 0 ? "--" + option.string_key : "the path") + ' ' +
+                    quoted(path) +
+                    " starts with a ~ that no shell has expanded: write the full path, or start "
+                    "it with ./~ if the ~ is meant literally");
+}
+
 }  // namespace
 
 po::variables_map read_command_line(const Arguments& arguments,
@@ -39,12 +57,13 @@ po::variables_map read_command_line(const Arguments& arguments,
     const int style = po::command_line_style::unix_style & ~po::command_line_style::allow_guessing;
     po::variables_map map;
     try {
-        po::store(po::command_line_parser(arguments)
-                      .options(described)
-                      .positional(positionals)
-                      .style(style)
-                      .run(),
-                  map);
+        const po::parsed_options parsed = po::command_line_parser(arguments)
+                                              .options(described)
+                                              .positional(positionals)
+                                              .style(style)
+                                              .run();
+        for (const po::option& option : parsed.options) refuse_unexpanded_home(option);
+        po::store(parsed, map);
     } catch (const po::unknown_option& unknown) {
         throw po::error("unknown option " + unknown.get_option_name() +
                         did_you_mean(unknown.get_option_name(), names_of(described)));

@@ -11,6 +11,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/nearest.h"
 #include "apps/common/option_words.h"
+#include "apps/common/shell_syntax.h"
 #include "quorate/spec.h"
 #include "support/trim.h"
 
@@ -24,11 +25,6 @@ constexpr std::size_t most_bytes = 1 << 20;
 
 using support::trimmed;
 
-/// For a sentence: a line may be long.
-std::string shortened(const std::string& text) {
-    return quoted(text.size() > 80 ? text.substr(0, 77) + "..." : text);
-}
-
 /// `--Max_Voters` is `max-voters`.
 std::string plain_name(const std::string& written) {
     std::string name = written.starts_with("--") ? written.substr(2) : written;
@@ -41,6 +37,26 @@ std::string plain_name(const std::string& written) {
 /// What a process has once, however many groups it is in.
 bool is_of_process(const std::string& name) {
     return name == "name" || name == "json" || name == "hold" || name == "metrics";
+}
+
+bool is_shell_command(const std::string& name) {
+    return name.starts_with("on-") || name == "health-check" || name == "fence";
+}
+
+bool is_free_text(const std::string& name) {
+    return name == "name" || name == "application";
+}
+
+/// Returns whether `value` ends with a backslash that no other backslash escapes.
+bool is_continued(const std::string& value) {
+    return (value.size() - (value.find_last_not_of('\\') + 1)) % 2 == 1;
+}
+
+/// Returns whether a shell would remove quotes or backslashes from `value`. One apostrophe is not a
+/// quote.
+bool has_shell_quoting(const std::string& value) {
+    return value.find('"') != std::string::npos || value.find("\\ ") != std::string::npos ||
+           std::count(value.begin(), value.end(), '\'') > 1;
 }
 
 bool is_comment(const std::string& text) {
@@ -96,21 +112,19 @@ void ConfigFile::refuse(std::size_t line, const std::string& why) const {
 
 void ConfigFile::read_line(std::size_t number, const std::string& line) {
     if (line.empty() || is_comment(line)) return;
-    // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
-    const std::string plain = plain_name(line);
-    const bool is_command =
-        plain.starts_with("on-") || plain.starts_with("health-check") || plain.starts_with("fence");
-    if (!is_command && holds_placeholder(line)) refuse(number, placeholder_sentence);
     if (line.find('\0') != std::string::npos)
         refuse(number, "unexpected NUL byte: expected a text file");
     if (line.front() == '[') return begin_section(number, line);
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) {
-        refuse(number, "invalid line " + shortened(line) + ": expected name = value");
+        refuse(number, "invalid line " + quoted(line) + ": expected name = value");
     }
     Line read{number, section_, read_name(number, trimmed(line.substr(0, equals))),
               trimmed(line.substr(equals + 1))};
     read.value = read_value(read);
+    // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
+    if (!is_shell_command(read.name) && holds_placeholder(read.value))
+        refuse(number, "--" + read.name + ": " + placeholder_sentence);
     if (!section_.empty() && is_of_process(read.name)) {
         refuse(number, read.name + " applies to all groups: move it above the first section");
     }
@@ -134,7 +148,7 @@ void ConfigFile::begin_section(std::size_t number, const std::string& line) {
         end < line.size() && dot < group.size() && (rest.empty() || is_comment(rest)) &&
         !find_problem_in_name(group.substr(0, dot)) && !find_problem_in_name(group.substr(dot + 1));
     if (!named)
-        refuse(number, "invalid section header " + shortened(line) + ": expected [TYPE.INSTANCE]");
+        refuse(number, "invalid section header " + quoted(line) + ": expected [TYPE.INSTANCE]");
     for (const Line& before : lines_) {
         if (before.name != "group" || (!before.section.empty() && before.value != group)) continue;
         refuse(
@@ -184,24 +198,48 @@ bool ConfigFile::says_the_same(const ConfigFile& other) const {
 std::string ConfigFile::read_name(std::size_t number, const std::string& written) const {
     const std::string name = plain_name(written);
     if (name == "config" || name == "help") {
-        refuse(number, shortened(written) +
+        refuse(number, quoted(written) +
                            " is allowed only on the command line, not in a configuration file");
     }
     if (std::find(names_.begin(), names_.end(), name) != names_.end()) return name;
-    refuse(number, "unknown option " + shortened(written) + did_you_mean(name, names_));
+    refuse(number, "unknown option " + quoted(written) + did_you_mean(name, names_));
 }
 
 std::string ConfigFile::read_value(const Line& line) const {
     const std::string& value = line.value;
     if (value.starts_with('"') || value.starts_with('\'')) return read_quoted(line);
-    if (is_comment(value) || may_hold_comment(value)) {
-        refuse(line.number, "the value " + shortened(value) + " of --" + line.name +
+    const bool is_command = is_shell_command(line.name);
+    // For a shell, even #3 starts a comment, unless it is quoted.
+    const bool has_other_comment = is_command ? value.find(" #") < value.find_first_of("\"'")
+                                              : value.find(" // ") != std::string::npos;
+    if (is_comment(value) || may_hold_comment(value) || has_other_comment) {
+        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
                                 " seems to contain a comment: move the comment to its own line, "
                                 "or put the value in quotes");
+    }
+    if (is_continued(value)) {
+        refuse(line.number, "the value of --" + line.name +
+                                " ends with a backslash, but lines cannot be continued: write the "
+                                "value on one line, in quotes if the backslash belongs to it");
+    }
+    check_expansion(line, value);
+    if (!is_command && !is_free_text(line.name) && has_shell_quoting(value)) {
+        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
+                                " has quotes or a backslash inside: remove them, since spaces need "
+                                "none, or put the whole value in quotes if they belong to it");
     }
     if (line.name == "name") check_name(line, value);
     check_signs(line, value);
     return value;
+}
+
+/// A shell command is exempt, because its shell expands it.
+void ConfigFile::check_expansion(const Line& line, const std::string& value) const {
+    const auto expansion = find_expansion(value);
+    if (!expansion || is_shell_command(line.name)) return;
+    refuse(line.number, "the value of --" + line.name + " contains " + quoted(*expansion) +
+                            ", which is not expanded: write the value in full, or put it in "
+                            "single quotes if it is meant literally");
 }
 
 std::string ConfigFile::read_quoted(const Line& line) const {
@@ -210,12 +248,15 @@ std::string ConfigFile::read_quoted(const Line& line) const {
     const std::string rest = end == std::string::npos ? "" : trimmed(value.substr(end + 1));
     if (end == std::string::npos || (!rest.empty() && !is_comment(rest))) {
         refuse(line.number,
-               "invalid quoting in the value " + shortened(value) + " of --" + line.name +
-                   ": expected a matching closing quote, followed by nothing but a comment");
+               "invalid quoting in the value " + quoted(value) + " of --" + line.name +
+                   ": expected a matching closing quote, followed by nothing but a comment; to "
+                   "keep these quotes, enclose the whole value in the other kind");
     }
-    const std::string quoted = value.substr(1, end - 1);
-    if (line.name == "name") check_name(line, quoted);
-    return quoted;
+    const std::string inside = value.substr(1, end - 1);
+    if (line.name == "name") check_name(line, inside);
+    // As in a shell, only single quotes make a $ literal.
+    if (value.front() == '"') check_expansion(line, inside);
+    return inside;
 }
 
 /// Others read it: what they would see has to be what was typed.
@@ -228,7 +269,7 @@ void ConfigFile::check_name(const Line& line, const std::string& value) const {
 
 void ConfigFile::check_signs(const Line& line, const std::string& value) const {
     if (holds_lookalike(value)) {
-        refuse(line.number, "the value " + shortened(value) + " of --" + line.name +
+        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
                                 " contains typographic quotes or invisible spaces: "
                                 "retype it with plain ones");
     }

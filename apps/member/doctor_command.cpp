@@ -4,6 +4,7 @@
 #include <iostream>
 #include <tuple>
 
+#include "apps/common/command_line.h"
 #include "apps/common/manual.h"
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
@@ -12,6 +13,7 @@
 #include "apps/query/query_output.h"
 #include "apps/run/guard_checks.h"
 #include "apps/run/run_options.h"
+#include "apps/serve/zoo_config.h"
 
 namespace quorate::apps {
 
@@ -75,11 +77,36 @@ std::optional<std::string> find_problem_for_run(Arguments arguments,
     return bad != nullptr ? std::optional(bad->sentence) : std::nullopt;
 }
 
+/// Checks the file of `quorate serve` that --config names, and returns the exit status. Returns
+/// nullopt if --config names no such file, that is, no *.cfg with a dataDir.
+std::optional<int> examine_zoo_config(const Arguments& arguments) {
+    boost::program_options::variables_map map;
+    try {
+        map = read_command_line(arguments, doctor_manual().options.together());
+    } catch (const boost::program_options::error&) {
+        return std::nullopt;
+    }
+    const std::string file = map.count("config") > 0 ? map["config"].as<std::string>() : "";
+    if (!file.ends_with(".cfg") || !sets_data_dir(file)) return std::nullopt;
+    if (const auto config = read_zoo_config(file); !config) {
+        complain("doctor", config.error().message);
+        return exit_usage;
+    }
+    const Finding valid{"zoo_cfg", Verdict::ok, file + " is valid for quorate serve", "", ""};
+    if (map["json"].as<bool>()) {
+        print_json(valid, "");
+    } else {
+        print_text(valid);
+    }
+    return exit_ok;
+}
+
 }  // namespace
 
 int doctor_command(const Arguments& arguments) {
     const auto parsed = parse_doctor_options(arguments);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        if (const auto status = examine_zoo_config(arguments)) return *status;
         complain("doctor", bad->sentence);
         return exit_usage;
     }

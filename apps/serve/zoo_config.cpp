@@ -1,7 +1,6 @@
 #include "apps/serve/zoo_config.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -12,6 +11,7 @@
 #include "apps/serve/ensemble_timing.h"
 #include "apps/serve/zoo_refusals.h"
 #include "apps/serve/zoo_settings.h"
+#include "apps/serve/zoo_syntax.h"
 
 namespace quorate::apps {
 
@@ -82,6 +82,7 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     if (!text) return wrong(where + text.error().message);
     ZooSettings dynamic(*text);
     refuse_misspelled_settings(dynamic);
+    refuse_foreign_syntax(dynamic);
     const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
     dynamic.take("version");
     refuse_what_cannot_be_obeyed(dynamic, false);
@@ -292,26 +293,12 @@ std::optional<Error> find_apaches_data(const std::string& directory) {
     return Error{ErrorCode::unusable_data, "cannot read " + folder + ": " + error.message()};
 }
 
-/// Returns an error if `data_dir` seems to contain quotes or a trailing comment. Java properties
-/// support neither, so they would become part of the path. An existing directory with such a name
-/// is accepted, because it may hold data.
-std::optional<Error> find_stray_text_in(const std::string& data_dir) {
-    const bool is_suspect =
-        data_dir.starts_with('"') || data_dir.starts_with('\'') ||
-        std::ranges::any_of(std::array{" #", "\t#", " ;", "\t;"}, [&](const char* comment) {
-            return data_dir.find(comment) != std::string::npos;
-        });
-    std::error_code unknown;
-    if (!is_suspect || std::filesystem::exists(data_dir, unknown)) return std::nullopt;
-    return wrong("dataDir=" + data_dir +
-                 " has quotes or a comment, which would become part of the path: remove them");
-}
-
 /// Parses the text of a zoo.cfg. `my_id` is the text of the file myid, or the error from reading
 /// that file. That error is reported only if the configuration has server.N lines.
 Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
     ZooSettings settings(text);
     refuse_misspelled_settings(settings);
+    refuse_foreign_syntax(settings);
     if (settings.problem()) return *settings.problem();
     ZooConfig config;
     config.overridden.assign(settings.overridden().begin(), settings.overridden().end());
@@ -327,7 +314,6 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
                      (settings.find_in_file("dataDir") != nullptr ? "empty" : "missing") +
                      ": set it to the directory in which the server keeps its data");
     }
-    if (auto problem = find_stray_text_in(data_dir)) return *problem;
     // Use a subdirectory, to stay clear of `myid` and of files that another server left in dataDir.
     config.member.data_dir = data_dir + "/quorate";
     auto ensemble = take_servers(settings);
@@ -387,6 +373,11 @@ Result<std::string> read_short_file(const std::string& file) {
     if (text.empty()) return wrong(file + " is empty");
     if (text.size() > most_bytes) return wrong(file + " is larger than the limit of 1 MiB");
     return text;
+}
+
+bool sets_data_dir(const std::string& file) {
+    const auto text = read_text_file(file);
+    return text && ZooSettings(*text).has("dataDir");
 }
 
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {

@@ -38,6 +38,8 @@ Result<ZooConfig> read_zoo_config(const std::string& file);
 /// dynamicConfigFile and the passwordPath settings name, but does not look for data in dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 
+/// Returns whether `file` is readable and sets dataDir, as every zoo.cfg does.
+bool sets_data_dir(const std::string& file);
 /// Returns the contents of `file`. Errors: bad_argument, if the file is empty, unreadable or larger
 /// than 1 MiB.
 Result<std::string> read_short_file(const std::string& file);

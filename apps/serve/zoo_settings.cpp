@@ -31,13 +31,16 @@ std::string take_unicode_escapes(std::string_view& text) {
 
 /// Removes the front of `text`, up to the end of the line or a character in `ends`. Returns that
 /// part with escapes decoded and without trailing blanks. A backslash escapes the next character,
-/// continues the line, or begins \uXXXX.
-std::string take_property_text(std::string_view& text, std::string_view ends) {
+/// continues the line, or begins \uXXXX. `masked` receives the same part, with a dash for each
+/// escape.
+std::string take_property_text(std::string_view& text, std::string_view ends, std::string& masked) {
     std::string taken;
+    masked.clear();
     while (!text.empty() && text.front() != '\n' && text.front() != '\r' &&
            ends.find(text.front()) == ends.npos) {
         if (const std::string decoded = take_unicode_escapes(text); !decoded.empty()) {
             taken += decoded;
+            masked += '-';
             continue;
         }
         const bool is_escaped = text.front() == '\\';
@@ -49,6 +52,7 @@ std::string take_property_text(std::string_view& text, std::string_view ends) {
             skip_any(text, java_blanks);
         } else {
             taken += character;
+            masked += is_escaped ? '-' : character;
         }
     }
     return taken.erase(taken.find_last_not_of(java_blanks) + 1);
@@ -64,11 +68,13 @@ ZooSettings::ZooSettings(std::string_view text) {
             text.remove_prefix(std::min(text.find_first_of("\r\n"), text.size()));
             continue;
         }
-        std::string name = take_property_text(text, "=: \t\f");
+        std::string masked;
+        std::string name = take_property_text(text, "=: \t\f", masked);
         skip_any(text, java_blanks);
         if (text.starts_with('=') || text.starts_with(':')) text.remove_prefix(1);
         skip_any(text, java_blanks);
-        std::string value = take_property_text(text, {});
+        std::string value = take_property_text(text, {}, masked);
+        masked_.insert_or_assign(name, std::move(masked));
         if (has(name) && values_.at(name) != value) overridden_.insert(name);
         values_.insert_or_assign(std::move(name), std::move(value));
     }

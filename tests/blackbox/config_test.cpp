@@ -64,6 +64,19 @@ TEST_F(SavedFile, configuration_accepts_common_encodings_and_spellings) {
     EXPECT_EQ(name_from(group_lines + "name = \"bay # three\"\n"), "bay # three");
 }
 
+TEST_F(SavedFile, DoctorReportsUnexpandedTextInBothKindsOfFile) {
+    const Ended member = run({"doctor", "--config", save(group_lines + "name = %H\n")});
+    EXPECT_EQ(member.status, 64);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "--name contains \"%H\"", member.errors);
+    const std::string zoo_cfg = folder_.file("zoo.cfg");
+    std::ofstream(zoo_cfg) << "dataDir=~/data\n";
+    const Ended server = run({"doctor", "--config", zoo_cfg});
+    EXPECT_EQ(server.status, 64);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "dataDir contains \"~\"", server.errors);
+    std::ofstream(zoo_cfg) << "dataDir=" << folder_.file("data") << '\n';
+    EXPECT_EQ(run({"doctor", "--config", zoo_cfg}).status, 0);
+}
+
 TEST_F(SavedFile, invalid_configuration_is_rejected_with_its_line_number) {
     const std::string long_name = "name = " + std::string(65, 'x');
     const std::pair<const char*, const char*> lines[] = {
