@@ -1,6 +1,9 @@
 // quorate backup and restore, and quorate inspect for a backup file.
 #include "apps/data/backup_commands.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <csignal>
 #include <ctime>
 #include <iostream>
@@ -93,20 +96,33 @@ std::string time_of_backup(const BackupInfo& backup) {
 }
 
 constexpr const char* lag_warning =
-    "the running member was older than 0.4.0 or still starting, so the backup may lack the last "
-    "entries that it had applied";
+    "the backup may lack acknowledged writes from before its date, because its member was stopped, "
+    "had no quorum, was catching up, or was older than 0.5.0";
+
+/// Returns true if writing to `file` reaches standard output.
+bool is_standard_output(const std::string& file) {
+    struct stat named {};
+    struct stat output {};
+    return file == "-" || (stat(file.c_str(), &named) == 0 && fstat(STDOUT_FILENO, &output) == 0 &&
+                           named.st_dev == output.st_dev && named.st_ino == output.st_ino);
+}
 
 int run_backup(const BackupOptions& options) {
+    std::ostream& summary = is_standard_output(options.file) ? std::cerr : std::cout;
     const auto backup = back_up_data(options.directory, options.file);
     if (!backup) return report_backup_error("backup", backup.error());
-    if (backup->may_lag) complain("backup", std::string("warning: ") + lag_warning);
+    if (backup->may_lag) {
+        complain("backup", std::string("warning: ") + lag_warning +
+                               ". If the group is running, back up a member that has a quorum");
+    }
     if (options.json) {
         Json line = backup_as_json(*backup);
         line.erase("machines");
-        std::cout << json_line(line);
+        summary << json_line(line);
     } else {
-        std::cout << "Wrote " << options.file << ": " << backup->group << " up to entry "
-                  << backup->last_index << ", " << backup->bytes << " bytes.\n";
+        summary << "Wrote " << (options.file == "-" ? "to standard output" : options.file) << ": "
+                << backup->group << " up to entry " << backup->last_index << ", " << backup->bytes
+                << " bytes.\n";
     }
     return exit_ok;
 }
@@ -114,6 +130,7 @@ int run_backup(const BackupOptions& options) {
 int run_restore(const BackupOptions& options) {
     const auto backup = restore_data(options.file, options.directory, options.group);
     if (!backup) return report_backup_error("restore", backup.error());
+    if (backup->may_lag) complain("restore", std::string("warning: ") + lag_warning);
     if (options.json) {
         std::cout << json_line(backup_as_json(*backup));
         return exit_ok;
@@ -148,14 +165,14 @@ Manual backup_manual() {
     options.add_options()("data-dir", po::value<std::string>(),
                           "the member's data directory (required)");
     options.add_options()("output", po::value<std::string>()->value_name("FILE"),
-                          "the backup file, which must not exist (required)");
+                          "a new file, a pipe, or - for standard output (required)");
     options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
     return {.usage = {"backup --data-dir DIR --output FILE [--json]"},
             .about =
                 "Writes the data of a running or stopped member to one checksummed file. The file\n"
-                "has everything that the member had applied when the command began, and appears\n"
-                "only when it is complete. The member is never blocked. One backup of a full\n"
-                "member is enough to restore its group.\n",
+                "has every write that the group had acknowledged when the command began, or the\n"
+                "command prints a warning. It appears only when it is complete. The member is\n"
+                "never blocked. One backup of a full member is enough to restore its group.\n",
             .options = std::move(all),
             .chapters = {{"Examples", std::string(create_example_backup) +
                                           "  # Verify the file:\n"
@@ -168,7 +185,7 @@ Manual restore_manual() {
     po::options_description& options = all.add("Options");
     options.add_options()("help,h", "print this help and exit");
     options.add_options()("input", po::value<std::string>()->value_name("FILE"),
-                          "the backup file (required)");
+                          "the backup file, or - for standard input (required)");
     options.add_options()("data-dir", po::value<std::string>(),
                           "the data directory to create (required)");
     options.add_options()("group", po::value<std::string>(),

@@ -41,7 +41,7 @@ OptionGroups data_options(bool json, bool yes, ExtraOption extra = ExtraOption::
                                                       : "the member's data directory (required)");
     if (extra == ExtraOption::input) {
         options.add_options()("input", po::value<std::string>()->value_name("FILE"),
-                              "a backup file, instead of --data-dir");
+                              "a backup file (- for standard input), instead of --data-dir");
     }
     if (json)
         options.add_options()("json", po::bool_switch(), "print the result as one JSON object");

@@ -77,6 +77,12 @@ int keygen_command(const Arguments& arguments) {
         }
         if (map.count("file") > 0 && !map["file"].as<std::string>().empty()) {
             const auto& file = map["file"].as<std::string>();
+            if (file == "-") {
+                complain(
+                    "keygen",
+                    "cannot write secrets to standard output (-): give the path of a new file");
+                return exit_usage;
+            }
             return map["token"].as<bool>() ? make_token(file) : make_keys(file);
         }
         complain("keygen", "missing output file: expected quorate keygen [--token] FILE");

@@ -1,6 +1,7 @@
 #include "apps/serve/server_notes.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,7 +27,8 @@ std::string notes_in(const std::string& data_dir) {
 bool sync_path(const std::string& path, int flags, const std::string& text = {}) {
     const int file = open(path.c_str(), flags | O_CLOEXEC, 0600);
     if (file < 0) return false;
-    errno = ENOSPC;  // a short write does not set errno
+    if ((flags & O_CREAT) != 0) (void)fchmod(file, 0600);  // whatever the umask
+    errno = ENOSPC;                                        // a short write does not set errno
     const auto size = static_cast<ssize_t>(text.size());
     const bool is_done =
         (text.empty() || write(file, text.data(), text.size()) == size) && fsync(file) == 0;

@@ -6,6 +6,7 @@
 
 #include "storage/log_reading.h"
 #include "storage/metadata_file.h"
+#include "storage/misplaced_data.h"
 #include "storage/write_progress.h"
 
 namespace quorate::storage {
@@ -87,7 +88,8 @@ private:
         const LogEnd& end = log_.end;
         const Predecessor source{end.self, std::max(end.last, state.index),
                                  std::max(end.hard_state.term, state.term)};
-        writer_.begin({metadata_.group, source, state.index, state.term});
+        writer_.begin(
+            {metadata_.group, source, state.index, state.term, log_.manifest.refusal.has_value()});
         // The member deletes snapshots but never overwrites them, so an open one stays readable.
         const auto read = read_state(folder_, metadata_.owner, state.file,
                                      [this] { return std::make_shared<StateCopier>(writer_); });
@@ -171,22 +173,41 @@ Result<> attempt_backup(Folder& folder, const std::string& path, BackupWriter& w
     return Done{};
 }
 
+/// Waits for the member's writes like await_writes(). Returns true if the member has also confirmed
+/// that they include every entry that its group had committed before this call (write_progress.h).
+Result<bool> await_confirmation(const RealFolder& folder, const std::string& path) {
+    // This outlasts an ordinary election.
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+    const io::Descriptor request = folder.request_confirmation();
+    const auto start = folder.read_progress();
+    if (!start) return false;
+    if (auto written = await_writes(folder, path, std::chrono::seconds(10)); !written)
+        return written.error();
+    while (const auto confirmed = folder.read_confirmation()) {
+        if (*confirmed > *start) return true;
+        if (std::chrono::steady_clock::now() >= deadline) break;
+        std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    }
+    return false;
+}
+
 }  // namespace
 
-Result<bool> await_writes(const RealFolder& folder, const std::string& path, base::Nanos timeout) {
+Result<> await_writes(const RealFolder& folder, const std::string& path, base::Nanos timeout) {
     const auto start = folder.read_progress();
-    if (!start) return true;
+    if (!start) return Done{};
     if (*start == 0) {
         // There is nothing to wait on, but a healthy disk needs far less time than this.
         std::this_thread::sleep_for(std::chrono::milliseconds(250));
-        return false;
+        return Done{};
     }
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (std::chrono::steady_clock::now() < deadline) {
         std::this_thread::sleep_for(std::chrono::milliseconds(5));
         // A lower value comes from a new process, so the member has ended.
         const auto progress = folder.read_progress();
-        if (!progress || *progress < *start || *progress >= end_of_next_round(*start)) return true;
+        if (!progress || *progress < *start || *progress >= end_of_next_round(*start))
+            return Done{};
     }
     const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(timeout);
     return unusable_directory(
@@ -222,15 +243,18 @@ Result<> copy_to_backup(Folder& folder, const std::string& path, BackupWriter& w
 namespace quorate {
 
 Result<BackupInfo> back_up_data(const std::string& path, const std::string& file) {
-    const auto opened = storage::RealFolder::open_read_only(path);
-    if (!opened) return opened.error();
-    storage::RealFolder& folder = **opened;
+    // Open the output first, so that a named pipe's reader does not wait for ever after a failure.
     const auto writer =
         storage::BackupWriter::create(file, std::chrono::system_clock::now().time_since_epoch());
     if (!writer) return writer.error();
-    const auto confirmed = storage::await_writes(folder, path, std::chrono::seconds(10));
+    if (auto checked = storage::check_is_not_beside_data(path); !checked) return checked.error();
+    if (auto checked = storage::check_is_only_candidate(path); !checked) return checked.error();
+    const auto opened = storage::RealFolder::open_read_only(path);
+    if (!opened) return opened.error();
+    storage::RealFolder& folder = **opened;
+    const auto confirmed = storage::await_confirmation(folder, path);
     if (!confirmed) return confirmed.error();
-    if (!*confirmed) (*writer)->set_may_lag();
+    if (*confirmed) (*writer)->set_current();
     const auto copied = storage::copy_to_backup(folder, path, **writer);
     if (const auto& obstacle = folder.obstacle()) return *obstacle;
     if (!copied) return copied.error();

@@ -1,5 +1,5 @@
 // Copies a data directory into a backup file, while its member may append, compact and recycle
-// segments. The copy only reads the directory, and takes no lock.
+// segments. The copy only reads the directory, and never blocks the member.
 #pragma once
 
 #include <string>
@@ -10,9 +10,9 @@
 namespace quorate::storage {
 
 /// Waits until the member that uses `folder` has written everything that it has applied so far
-/// (write_progress.h), or has ended. Returns false if the lock's holder does not report its
-/// progress, like members before version 0.4.0. Fails after `timeout`.
-Result<bool> await_writes(const RealFolder& folder, const std::string& path, base::Nanos timeout);
+/// (write_progress.h), or has ended. Fails after `timeout`. Only pauses briefly if the lock's
+/// holder does not report its progress, like members before version 0.4.0.
+Result<> await_writes(const RealFolder& folder, const std::string& path, base::Nanos timeout);
 
 /// Copies a snapshot and the entries after it to `writer`. They cover at least every committed
 /// entry that the directory held when the call began. Fails if the directory is damaged or has no

@@ -1,20 +1,14 @@
 #include "storage/backup_file.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
-#include <filesystem>
 
 #include "base/shared_array.h"
 #include "codec/snapshot_image.h"
 #include "consensus/flat_message.h"
 #include "consensus/machine_status.h"
 #include "storage/blocks.h"
-#include "storage/real_folder.h"
 #include "storage/stored_entries.h"
 
 namespace quorate::storage {
@@ -27,6 +21,8 @@ constexpr std::size_t record_header_bytes = 3 * word;
 constexpr std::size_t description_bytes = 7 * word;
 /// A record of entries ends once it has this size.
 constexpr std::size_t entries_record_bytes = 64 << 10;
+/// Far above the size of any entry or piece of a snapshot.
+constexpr std::uint64_t max_record_bytes = 1 << 30;
 
 /// Returns the key of the checksums of the record at `offset`. It makes a record invalid at any
 /// other position, and in any other backup.
@@ -42,22 +38,11 @@ std::string backup_header(std::uint64_t version, std::uint64_t taken_at) {
     return header;
 }
 
-std::string path_of_descriptor(const io::Descriptor& file) {
-    return "/proc/self/fd/" + std::to_string(file.get());
-}
-
-Error output_exists(const std::string& path) {
-    return {ErrorCode::unusable_data,
-            "cannot write the backup " + path + ": it already exists; give the path of a new file"};
-}
-
-/// Returns an error for a failed system call. Unlike file_error(), gives no advice about owning the
-/// data directory.
-Error backup_error(const std::string& what, const std::string& path) {
-    const int why = errno;
-    if (why != EACCES && why != EPERM && why != EROFS) return file_error(what, path, why);
-    return {ErrorCode::unusable_data,
-            what + ' ' + path + ": " + std::generic_category().message(why)};
+/// Returns true if the group consists of `self` alone, and so acknowledges only what is on its
+/// disk.
+bool is_group_of_only(const consensus::StateMachine& machine, MemberId self) {
+    return machine.founding().spec.size == 1 && machine.coming_size() == 1 &&
+           machine.deployed() == 1 && machine.find_member(self) != nullptr;
 }
 
 class BackupReader {
@@ -66,8 +51,9 @@ public:
     /// does, and so needs little memory. Both verify all checksums.
     enum class Depth : std::uint8_t { roster, all };
 
-    BackupReader(const io::Descriptor& file, std::string path, std::uint64_t bytes, Depth depth)
-        : file_(file), path_(std::move(path)), bytes_(bytes), depth_(depth) {}
+    /// Reads `file` sequentially from its current position. `name` is used in error messages.
+    BackupReader(int file, std::string name, Depth depth)
+        : file_(file), name_(std::move(name)), depth_(depth) {}
 
     Result<Backup> read() {
         if (auto header = read_file_header(); !header) return header.error();
@@ -83,7 +69,6 @@ public:
         info.last_index = word_at(text, 4);
         info.last_term = word_at(text, 5);
         info.may_lag = word_at(text, 6) != 0;
-        info.bytes = bytes_;
 
         auto machine = read_snapshot();
         if (!machine) return machine.error();
@@ -92,8 +77,11 @@ public:
             if (auto applied = apply_record(*machine, info); !applied) return applied.error();
         }
         if (info.last_index != source.last) return invalid();
-        if (offset_ != bytes_)
-            return refusal("it has extra data after byte " + std::to_string(offset_));
+        info.bytes = offset_;
+        const auto extra = read_up_to(1);
+        if (!extra) return extra.error();
+        if (extra->size() != 0)
+            return refusal("it has extra data after byte " + std::to_string(info.bytes));
 
         info.size = machine->coming_size();
         info.protocol_level = machine->level();
@@ -108,10 +96,10 @@ public:
 
 private:
     Error refusal(const std::string& why) const {
-        return {ErrorCode::unusable_data, "cannot use the backup " + path_ + ": " + why};
+        return {ErrorCode::unusable_data, "cannot use the backup " + name_ + ": " + why};
     }
     Error truncated() const {
-        return refusal("it is truncated after " + std::to_string(bytes_) + " bytes");
+        return refusal("it is truncated after " + std::to_string(offset_) + " bytes");
     }
     Error damaged() const {
         return refusal("it is damaged at or after byte " + std::to_string(record_at_));
@@ -121,27 +109,31 @@ private:
                        " is invalid, or needs a newer version of quorate");
     }
 
-    /// Reads the next `bytes` bytes into word-aligned memory, which Cap'n Proto needs.
-    Result<Payload> next_bytes(std::uint64_t bytes) {
-        if (bytes > bytes_ - offset_) return truncated();
-        const auto size = static_cast<std::size_t>(bytes);
+    /// Reads the next `size` bytes, or fewer if the input ends. The memory is word-aligned, which
+    /// Cap'n Proto needs.
+    Result<Payload> read_up_to(std::size_t size) {
         const auto memory =
             base::shared_array_for_overwrite<std::uint64_t, std::allocator>(size / word + 1);
         auto* text = reinterpret_cast<char*>(memory.get());
-        for (std::size_t done = 0; done < size;) {
-            const ssize_t got =
-                pread(file_.get(), text + done, size - done, static_cast<off_t>(offset_ + done));
-            if (got < 0 && errno == EINTR) continue;
-            if (got < 0) return backup_error("cannot read the backup", path_);
-            if (got == 0) return refusal("it was truncated while it was being read");
+        std::size_t done = 0;
+        while (done < size) {
+            const std::int64_t got = read_some(file_, text + done, size - done);
+            if (got < 0) return backup_error("cannot read the backup", name_);
+            if (got == 0) break;
             done += static_cast<std::size_t>(got);
         }
-        offset_ += bytes;
-        return Payload(std::string_view(text, size), memory);
+        offset_ += done;
+        return Payload(std::string_view(text, done), memory);
+    }
+
+    Result<Payload> next_bytes(std::size_t size) {
+        auto bytes = read_up_to(size);
+        if (bytes && bytes->size() < size) return truncated();
+        return bytes;
     }
 
     Result<> read_file_header() {
-        const auto header = next_bytes(std::min<std::uint64_t>(bytes_, backup_header_bytes));
+        const auto header = read_up_to(backup_header_bytes);
         if (!header) return header.error();
         const std::string_view text = header->view();
         if (!backup_magic.starts_with(text.substr(0, word)))
@@ -163,8 +155,8 @@ private:
         if (!header) return header.error();
         const std::string_view text = header->view();
         if (word_at(text, 2) != checksum(key, text.substr(0, 2 * word))) return damaged();
-        if (word_at(text, 0) >> 32 != 0) return invalid();
-        auto content = next_bytes(word_at(text, 0));
+        if (word_at(text, 0) > max_record_bytes) return invalid();
+        auto content = next_bytes(static_cast<std::size_t>(word_at(text, 0)));
         if (content && word_at(text, 1) != checksum(key, content->view())) return damaged();
         return content;
     }
@@ -212,9 +204,8 @@ private:
         return Done{};
     }
 
-    const io::Descriptor& file_;
-    const std::string path_;
-    const std::uint64_t bytes_;
+    const int file_;
+    const std::string name_;
     const Depth depth_;
     std::uint64_t offset_ = 0;
     std::uint64_t record_at_ = 0;
@@ -225,48 +216,31 @@ private:
 
 Result<std::unique_ptr<BackupWriter>> BackupWriter::create(const std::string& path,
                                                            base::Nanos taken_at) {
-    struct stat about {};
-    if (lstat(path.c_str(), &about) == 0) return output_exists(path);
-    if (errno != ENOENT) return backup_error("cannot create the backup", path);
-    std::unique_ptr<BackupWriter> writer(new BackupWriter(path, taken_at));
-    std::string parent = std::filesystem::path(path).parent_path();
-    if (parent.empty()) parent = ".";
-    writer->directory_ =
-        io::Descriptor([&] { return ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-    if (!writer->directory_) return backup_error("cannot open the backup's directory", parent);
-
-    // A file without a name leaves nothing behind even after SIGKILL. But FAT and NFS have no such
-    // files, and naming one needs /proc.
-    writer->file_ = io::Descriptor([&] {
-        return openat(writer->directory_.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    });
-    if (writer->file_ && access(path_of_descriptor(writer->file_).c_str(), F_OK) == 0)
-        return writer;
-    std::string temporary = parent + "/.quorate-backup-XXXXXX";
-    writer->file_ = io::Descriptor([&] { return mkostemp(temporary.data(), O_CLOEXEC); });
-    if (!writer->file_) return backup_error("cannot create the backup", path);
-    writer->temporary_ = std::move(temporary);
-    return writer;
-}
-
-BackupWriter::~BackupWriter() {
-    if (!temporary_.empty()) (void)unlink(temporary_.c_str());
+    auto output = BackupOutput::open(path);
+    if (!output) return output.error();
+    return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*output), taken_at));
 }
 
 void BackupWriter::begin(const BackupDescription& description) {
-    if (!failure_ && end_ > 0 && ftruncate(file_.get(), 0) != 0)
-        failure_ = backup_error("cannot write the backup", path_);
-    end_ = 0;
+    if (!failure_ && end_ > 0 && ftruncate(output_->file(), 0) != 0)
+        failure_ = backup_error("cannot write the backup", output_->name());
     entries_.clear();
+    description_ = description;
+    write_description();
+}
+
+/// Writes the file's header and first record, whose length does not depend on `is_current_`.
+void BackupWriter::write_description() {
+    end_ = 0;
     append(backup_header(backup_version, taken_at_));
-    const Predecessor& source = description.source;
+    const Predecessor& source = description_.source;
     std::string content;
     for (const std::uint64_t each :
-         {source.self.high, source.self.low, source.last, source.term, description.state_index,
-          description.state_term, std::uint64_t{may_lag_}}) {
+         {source.self.high, source.self.low, source.last, source.term, description_.state_index,
+          description_.state_term, std::uint64_t{!is_current_}}) {
         put_word(content, each);
     }
-    add_record(content + description.group);
+    add_record(content + description_.group);
 }
 
 void BackupWriter::add(const raft::Entry& entry) {
@@ -289,12 +263,12 @@ void BackupWriter::add_record(std::string_view content) {
 void BackupWriter::append(std::string_view bytes) {
     while (!failure_ && !bytes.empty()) {
         const ssize_t put =
-            pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(end_));
+            pwrite(output_->file(), bytes.data(), bytes.size(), static_cast<off_t>(end_));
         if (put >= 0) {
             end_ += static_cast<std::uint64_t>(put);
             bytes.remove_prefix(static_cast<std::size_t>(put));
         } else if (errno != EINTR) {
-            failure_ = backup_error("cannot write the backup", path_);
+            failure_ = backup_error("cannot write the backup", output_->name());
         }
     }
 }
@@ -302,7 +276,9 @@ void BackupWriter::append(std::string_view bytes) {
 Result<BackupInfo> BackupWriter::finish() {
     if (!entries_.empty()) add_record(std::exchange(entries_, {}));
     if (failure_) return *failure_;
-    auto backup = BackupReader(file_, path_, end_, BackupReader::Depth::roster).read();
+    // pwrite() has left the file's position at 0.
+    auto backup =
+        BackupReader(output_->file(), output_->name(), BackupReader::Depth::roster).read();
     if (!backup) return backup.error();
     const consensus::MemberRecord* self = backup->machine.find_last_join(backup->source.self);
     if (self == nullptr || self->role != Role::member) {
@@ -313,45 +289,21 @@ Result<BackupInfo> BackupWriter::finish() {
                                           : "a witness or an observer") +
                          ": back up the directory of a full member"};
     }
-    if (fsync(file_.get()) != 0) return backup_error("cannot sync the backup", path_);
-    if (auto named = give_name(); !named) return named.error();
-    if (fsync(directory_.get()) != 0) {
-        Error error = backup_error("cannot sync the directory of the backup", path_);
-        (void)unlink(path_.c_str());
-        return error;
+    if (!is_current_ && !description_.is_refused &&
+        is_group_of_only(backup->machine, backup->source.self)) {
+        is_current_ = true;
+        backup->info.may_lag = false;
+        write_description();
+        if (failure_) return *failure_;
     }
+    if (auto published = output_->publish(); !published) return published.error();
     return std::move(backup->info);
 }
 
-/// Gives the file its final name atomically. Never replaces another file.
-Result<> BackupWriter::give_name() {
-    if (temporary_.empty()) {
-        const std::string unnamed = path_of_descriptor(file_);
-        if (linkat(AT_FDCWD, unnamed.c_str(), AT_FDCWD, path_.c_str(), AT_SYMLINK_FOLLOW) == 0)
-            return Done{};
-    } else if (renameat2(AT_FDCWD, temporary_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE) ==
-               0) {
-        temporary_.clear();
-        return Done{};
-    } else if (errno != EEXIST && link(temporary_.c_str(), path_.c_str()) == 0) {
-        return Done{};  // NFS lacks RENAME_NOREPLACE
-    }
-    return errno == EEXIST ? output_exists(path_) : backup_error("cannot create the backup", path_);
-}
-
 Result<Backup> read_backup(const std::string& path) {
-    // Without O_NONBLOCK, opening a FIFO would hang.
-    const io::Descriptor file(
-        [&] { return ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC); });
-    struct stat about {};
-    if (!file || fstat(file.get(), &about) != 0)
-        return backup_error("cannot open the backup", path);
-    if (!S_ISREG(about.st_mode)) {
-        return Error{ErrorCode::unusable_data,
-                     "cannot use the backup " + path + ": it is not a regular file"};
-    }
-    const auto bytes = static_cast<std::uint64_t>(about.st_size);
-    return BackupReader(file, path, bytes, BackupReader::Depth::all).read();
+    const auto input = open_backup_input(path);
+    if (!input) return input.error();
+    return BackupReader(input->file.get(), input->name, BackupReader::Depth::all).read();
 }
 
 }  // namespace quorate::storage

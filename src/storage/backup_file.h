@@ -14,8 +14,8 @@
 #include <string_view>
 
 #include "consensus/state_machine.h"
-#include "io/descriptor.h"
 #include "quorate/data_directory.h"
+#include "storage/backup_io.h"
 #include "storage/refounding.h"
 
 namespace quorate::storage {
@@ -28,22 +28,21 @@ struct BackupDescription {
     Predecessor source;
     raft::Index state_index = 0;  ///< the last entry that the snapshot covers
     raft::Term state_term = 0;
+    /// True if the directory is known to be outdated (io::Refusal). It only affects `may_lag`.
+    bool is_refused = false;
 };
 
 /// Writes a backup to a temporary file, which disappears unless finish() succeeds. After a failed
 /// write, later writes do nothing, and failure() and finish() return the error.
 class BackupWriter {
 public:
-    /// Fails if `path` exists, or if no file can be created beside it. `taken_at` is the wall-clock
-    /// time.
+    /// Fails like BackupOutput::open(). `taken_at` is the wall-clock time.
     static Result<std::unique_ptr<BackupWriter>> create(const std::string& path,
                                                         base::Nanos taken_at);
-    ~BackupWriter();
-    BackupWriter(const BackupWriter&) = delete;
-    BackupWriter& operator=(const BackupWriter&) = delete;
 
-    /// Sets BackupInfo::may_lag. Call it before begin().
-    void set_may_lag() { may_lag_ = true; }
+    /// Clears BackupInfo::may_lag, which is otherwise clear only for a group of one. Call it before
+    /// begin().
+    void set_current() { is_current_ = true; }
     /// Discards everything written so far, and starts the file.
     void begin(const BackupDescription& description);
     /// Appends the next piece of the snapshot, which must not be empty.
@@ -51,23 +50,21 @@ public:
     void end_state() { add_record({}); }
     void add(const raft::Entry& entry);
     const std::optional<Error>& failure() const { return failure_; }
-    /// Reads the file back, syncs it and gives it its name. Fails if the backup could not be
+    /// Reads the file back, and publishes it. Fails if the backup could not be
     /// restored, or if the name has been taken meanwhile.
     Result<BackupInfo> finish();
 
 private:
-    BackupWriter(std::string path, base::Nanos taken_at)
-        : path_(std::move(path)), taken_at_(static_cast<std::uint64_t>(taken_at.count())) {}
+    BackupWriter(std::unique_ptr<BackupOutput> output, base::Nanos taken_at)
+        : output_(std::move(output)), taken_at_(static_cast<std::uint64_t>(taken_at.count())) {}
+    void write_description();
     void add_record(std::string_view content);
     void append(std::string_view bytes);
-    Result<> give_name();
 
-    const std::string path_;
+    const std::unique_ptr<BackupOutput> output_;
     const std::uint64_t taken_at_;
-    io::Descriptor directory_;
-    io::Descriptor file_;
-    std::string temporary_;  ///< the file's temporary path; empty if it has none
-    bool may_lag_ = false;
+    BackupDescription description_;
+    bool is_current_ = false;
     std::uint64_t end_ = 0;
     std::string entries_;  ///< the entries that are not yet in a record
     std::optional<Error> failure_;
@@ -78,7 +75,7 @@ struct Backup {
     Predecessor source;
     consensus::StateMachine machine;  ///< after the last entry
 };
-/// Reads and verifies the backup file `path`.
+/// Reads and verifies the backup at `path` (open_backup_input()).
 Result<Backup> read_backup(const std::string& path);
 
 }  // namespace quorate::storage

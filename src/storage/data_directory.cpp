@@ -14,6 +14,7 @@
 #include "storage/backup_file.h"
 #include "storage/log_writer.h"
 #include "storage/metadata_file.h"
+#include "storage/misplaced_data.h"
 #include "storage/open_directory.h"
 #include "storage/real_folder.h"
 #include "storage/recovery.h"
@@ -136,6 +137,7 @@ void remove_if_unused(const std::string& path) {
 }  // namespace
 
 Result<KeptData> inspect_data(const std::string& path) {
+    if (auto checked = storage::check_is_not_beside_data(path); !checked) return checked.error();
     auto folder = RealFolder::open_read_only(path);
     if (!folder) return folder.error();
     const auto metadata_file = storage::find_metadata(**folder, path);
@@ -177,12 +179,14 @@ std::optional<std::uint32_t> storage::read_stored_size(const std::string& path) 
 }
 
 Result<std::string> repair_data(const std::string& path) {
+    if (auto checked = storage::check_is_not_beside_data(path); !checked) return checked.error();
     auto folder = lock_existing(path);
     if (!folder) return folder.error();
     return storage::set_aside(**folder, path);
 }
 
 Result<std::string> recover_data(const std::string& path) {
+    if (auto checked = storage::check_is_not_beside_data(path); !checked) return checked.error();
     auto folder = lock_existing(path);
     if (!folder) return folder.error();
     const auto finished = storage::finish_replacement(**folder, path);
@@ -205,6 +209,12 @@ Result<std::string> recover_data(const std::string& path) {
 }
 
 Result<std::string> undo_repair(const std::string& path) {
+    // A repaired directory has no member data either, but it has the marker of that repair.
+    if (std::error_code unknown;
+        !std::filesystem::exists(path + '/' + storage::only_joins, unknown)) {
+        if (auto checked = storage::check_is_not_beside_data(path); !checked)
+            return checked.error();
+    }
     auto folder = lock_existing(path);
     if (!folder) return folder.error();
     return storage::bring_back(**folder, path);
@@ -230,12 +240,8 @@ Result<BackupInfo> restore_data(const std::string& file, const std::string& path
     std::error_code unknown;
     const bool is_new = !std::filesystem::exists(std::filesystem::symlink_status(path, unknown));
     const Metadata metadata{group.empty() ? backup->info.group : group, random.id<MemberId>()};
-    // A program with CoordinatorOptions::data_dir would ignore the data, and might start empty.
-    if (const auto inner = std::filesystem::path(path) / metadata.group;
-        std::filesystem::is_directory(inner, unknown)) {
-        return unusable_directory(
-            path, "it contains this group's data directory: restore into " + inner.string());
-    }
+    if (auto checked = storage::check_restore_target(path, metadata.group); !checked)
+        return checked.error();
     if (auto written = write_restored(path, metadata, random, *beginning); !written) {
         if (is_new) remove_if_unused(path);
         return written.error();

@@ -101,7 +101,15 @@ std::optional<io::Written> Disk::take() {
 
 bool Disk::has_news() {
     const std::lock_guard lock(mutex_);
-    return written_.has_value();
+    return written_.has_value() || requested_ticket_ != 0;
+}
+
+void Disk::confirm(std::uint64_t ticket) {
+    {
+        const std::lock_guard lock(mutex_);
+        confirmed_ticket_ = ticket;
+    }
+    wanted_.notify();
 }
 
 /// Runs the disk thread. It alternates between log writes and background work (preallocating a
@@ -110,6 +118,7 @@ bool Disk::has_news() {
 void Disk::work() {
     Result<> outcome = Done{};
     bool wrote_log = false;
+    folder_->publish_confirmation(0);
     std::unique_lock lock(mutex_);
     while (outcome) {
         if (const base::Nanos now = monotonic_now(); now >= check_at_) {
@@ -157,25 +166,36 @@ void Disk::work() {
 /// is in progress. `wrote_log` is true if the last step was write_log(), which takes the whole
 /// queue.
 void Disk::report_progress(std::unique_lock<io::Mutex>& lock, bool wrote_log) {
-    const auto advance = [&] {
+    bool is_written = wrote_log;
+    if (!is_in_round(progress_)) {
+        const base::Nanos now = monotonic_now();
+        const bool is_due = now >= next_round_at_;
+        if (!is_due && confirmed_ticket_ == 0) return;
+        next_round_at_ = now + min_round_interval;
+        round_ticket_ = std::exchange(confirmed_ticket_, 0);
+        is_written = false;
         lock.unlock();
         folder_->publish_progress(++progress_);
+        if (is_due && folder_->is_confirmation_requested()) {
+            requested_ticket_ = progress_;
+            wake_();
+        }
         lock.lock();
-    };
-    if (is_in_round(progress_)) {
-        if (wrote_log || waiting_.empty()) advance();
-    } else if (const base::Nanos now = monotonic_now(); now >= next_round_at_) {
-        next_round_at_ = now + min_round_interval;
-        advance();
-        if (waiting_.empty()) advance();
     }
+    if (!is_written && !waiting_.empty()) return;
+    lock.unlock();
+    folder_->publish_progress(++progress_);
+    if (round_ticket_ != 0) folder_->publish_confirmation(round_ticket_);
+    lock.lock();
 }
 
 /// Waits for work or shutdown. Returns true if neither came within mark_after_, so that a sync
 /// marker (Journal::mark()) is due. If no marker is needed, waits at most until the next check of
 /// the files, and returns false.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
-    const auto comes = [this] { return ends_ || state_ || age_ || !waiting_.empty(); };
+    const auto comes = [this] {
+        return ends_ || state_ || age_ || confirmed_ticket_ != 0 || !waiting_.empty();
+    };
     if (!log_writer_.is_marked())
         return !wanted_.wait_until(lock, deadline_after(mark_after_), comes);
     if (check_at_ == base::never) {

@@ -50,6 +50,11 @@ public:
     /// the last call. Also frees the writes and snapshots that the disk thread has finished with.
     std::optional<io::Written> take();
     bool has_news();
+    /// Returns the ticket of a new request for a confirmation (write_progress.h), or 0 if there is
+    /// none. The disk thread calls `wake` for each.
+    std::uint64_t take_ticket() { return requested_ticket_.exchange(0); }
+    /// Publishes `ticket` once all writes that are queued now are on disk.
+    void confirm(std::uint64_t ticket);
     /// Returns the duration of the most recent log write, including its fsync.
     base::Nanos sync_took() const { return sync_took_.load(std::memory_order_relaxed); }
     /// Returns how many times the member has been started, including this start.
@@ -89,6 +94,8 @@ private:
     base::Nanos check_at_;
     std::uint64_t progress_ = 0;  ///< see write_progress.h; disk thread only
     base::Nanos next_round_at_ = base::long_ago;
+    std::uint64_t round_ticket_ = 0;  ///< to publish when the current round ends; disk thread only
+    std::atomic<std::uint64_t> requested_ticket_{0};
     const std::function<void()> wake_;
     /// The snapshots passed to compact(). These references ensure that a snapshot is destroyed on
     /// the thread that calls the Disk, never on the disk thread.
@@ -110,7 +117,8 @@ private:
     /// that write completes, `unrecorded_` and the marker files are cleared.
     std::optional<std::uint64_t> action_write_;
     std::shared_ptr<const raft::Snapshot> state_;
-    std::optional<io::Age> age_;  ///< the age that is waiting to be stored
+    std::optional<io::Age> age_;          ///< the age that is waiting to be stored
+    std::uint64_t confirmed_ticket_ = 0;  ///< waits for the next round; 0 if there is none
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};
     DurationHistogram syncs_;  ///< durations of log writes; used only by the disk thread

@@ -62,6 +62,11 @@ public:
     /// Makes the write progress counter (write_progress.h) visible to other processes, without
     /// writing to the disk. `progress` must be above 0 and above every earlier value.
     virtual void publish_progress(std::uint64_t /*progress*/) {}
+    /// Returns true if a backup is waiting for a confirmation (write_progress.h).
+    virtual bool is_confirmation_requested() const { return false; }
+    /// Makes the confirmed `ticket` visible to other processes, without writing to the disk. Ticket
+    /// 0 only shows that this member answers requests.
+    virtual void publish_confirmation(std::uint64_t /*ticket*/) {}
     /// Returns an id that is unique to the machine's current boot, or 0 if unknown.
     virtual std::uint64_t boot() const { return 0; }
     /// Sets the callback that runs when opening, creating, writing or renaming a file fails for

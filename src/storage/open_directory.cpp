@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "storage/metadata_file.h"
+#include "storage/misplaced_data.h"
 #include "storage/real_folder.h"
 #include "storage/replaced_files.h"
 #include "storage/startup.h"
@@ -100,6 +101,7 @@ LogWriter::SetAside make_set_aside(Folder& folder, const std::string& path,
 Result<DataDirectory> open_data_directory(const std::string& group, const MemberOptions& member,
                                           base::Random& random, std::function<void()> wake) {
     const std::string& path = member.data_dir;
+    if (auto checked = check_no_data_beside(path, group); !checked) return checked.error();
     auto folder = RealFolder::lock(path);
     if (!folder) return folder.error();
     LogWriter::SetAside set_aside = make_set_aside(**folder, path, group, random.next());

@@ -25,8 +25,6 @@ namespace {
 
 using io::Descriptor;
 
-constexpr mode_t for_its_user = 0600;
-
 Error problem(const std::string& what, const std::string& path) {
     return file_error(what, path, errno);
 }
@@ -135,24 +133,57 @@ struct flock whole_file() {
     return lock;
 }
 
-/// Creates the directory `path` and any missing ancestors. Syncs the parent of each new directory
-/// to make the creation durable.
-Result<> make_folders(const std::filesystem::path& path) {
-    std::error_code refused;
-    std::vector<std::filesystem::path> naming;
-    std::filesystem::path each = std::filesystem::absolute(path, refused).lexically_normal();
-    if (!each.has_filename()) each = each.parent_path();  // strip a trailing slash
-    for (; !std::filesystem::exists(each, refused) && each.has_relative_path();
-         each = each.parent_path()) {
-        naming.push_back(each.parent_path());
+/// Returns a request of `type` for `length` bytes from `start`.
+struct flock byte_range(short type, off_t start, off_t length) {
+    struct flock lock = whole_file();
+    lock.l_type = type;
+    lock.l_start = start;
+    lock.l_len = length;
+    return lock;
+}
+
+/// Creates the directory `path` for `user`, or for this process if that is not set. Returns false,
+/// and sets errno, if that fails and no such directory exists.
+bool make_private_directory(const std::string& path, const std::optional<User>& user) {
+    if (mkdir(path.c_str(), private_directory_mode) != 0) {
+        const int why = errno;
+        std::error_code unknown;
+        const bool exists = std::filesystem::is_directory(path, unknown);
+        errno = why;
+        return exists;
     }
-    if (naming.empty()) return Done{};
-    std::filesystem::create_directories(path, refused);
-    if (refused) return file_error("cannot create the data directory", path, refused.value());
-    for (const std::filesystem::path& above : naming) {
-        const Descriptor folder(
-            [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-        if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("cannot sync", above);
+    const Descriptor made(
+        [&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); });
+    if (made) {
+        std::ignore = fchmod(made.get(), private_directory_mode);
+        if (user) give(made, *user);
+    } else if (errno == EACCES) {
+        // The umask has removed the owner's right to read, which never stops root.
+        std::ignore = chmod(path.c_str(), private_directory_mode);
+    }
+    return true;
+}
+
+/// Creates the directory `path` and any missing ancestors. Syncs the parent of each new directory
+/// to make the creation durable. With `for_member`, root gives them to the parent's owner.
+Result<> make_folders(const std::filesystem::path& path, bool for_member) {
+    std::error_code unknown;
+    std::filesystem::path above = ".";
+    std::filesystem::path each;
+    for (const std::filesystem::path& part : path) {
+        each /= part;
+        if (!std::filesystem::exists(each, unknown)) {
+            struct stat about {};
+            std::optional<User> user;
+            if (for_member && geteuid() == 0 && stat(above.c_str(), &about) == 0)
+                user.emplace(about.st_uid, about.st_gid);
+            if (!make_private_directory(each, user))
+                return problem("cannot create the data directory", path);
+            const Descriptor folder(
+                [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+            if (!folder || fsync(folder.get()) != 0) return problem("cannot sync", above);
+        }
+        above = each;
     }
     return Done{};
 }
@@ -166,15 +197,8 @@ Error file_error(const std::string& what, const std::string& path, int why) {
 
 Result<> make_subdirectory(const std::string& path, const std::string& name) {
     const std::string inner = path + '/' + name;
-    std::error_code refused;
-    const bool is_new = std::filesystem::create_directory(inner, refused);
-    if (refused) return file_error("cannot create", inner, refused.value());
-    if (const auto user = find_members_user(path); user && is_new) {
-        const Descriptor made(
-            [&] { return ::open(inner.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); });
-        give(made, *user);
-    }
-    return Done{};
+    if (make_private_directory(inner, find_members_user(path))) return Done{};
+    return problem("cannot create", inner);
 }
 
 Error RealFolder::Shared::read_error(const std::string& what, const std::string& path) {
@@ -245,10 +269,12 @@ private:
 };
 
 Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
+    if (auto made = make_folders(path, false); !made) return made.error();
     return lock_as(path, std::nullopt);
 }
 
 Result<std::unique_ptr<RealFolder>> RealFolder::lock_for_member(const std::string& path) {
+    if (auto made = make_folders(path, true); !made) return made.error();
     return lock_as(path, find_members_user(path));
 }
 
@@ -258,17 +284,19 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock_subdirectory(const std::str
 
 Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
                                                         std::optional<User> user, int open_flags) {
-    if (auto made = make_folders(path); !made) return made.error();
     Descriptor folder(
         [&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | open_flags); });
     if (folder.get() < 0) return problem("cannot open the data directory", path);
     const auto open_lock = [&](int flags) {
         return Descriptor([&] {
             return openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC | flags,
-                          for_its_user);
+                          private_file_mode);
         });
     };
-    if (user) give(open_lock(O_EXCL), *user);
+    if (const Descriptor made = open_lock(O_EXCL)) {
+        std::ignore = fchmod(made.get(), private_file_mode);
+        if (user) give(made, *user);
+    }
     const bool is_for_another_user = user && user->first != geteuid();
     Descriptor held = open_lock(is_for_another_user ? O_NOFOLLOW : 0);
     if (held.get() < 0 && errno == ELOOP) {
@@ -339,14 +367,18 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     Descriptor file;
     retry_on_shortage(shared_->when_short, [&] {
         return call_at(folder_, name, [&](int directory, const char* entry) {
-            file = Descriptor(
-                [&] { return openat(directory, entry, access | O_CLOEXEC | flags, for_its_user); });
+            file = Descriptor([&] {
+                return openat(directory, entry, access | O_CLOEXEC | flags, private_file_mode);
+            });
             return file.get();
         });
     });
     struct stat about {};
     if (file.get() < 0 || fstat(file.get(), &about) != 0)
         return shared_->read_error("cannot open", path);
+    // A failure is ignored, because some file systems have no modes.
+    if ((flags & O_CREAT) != 0 && (about.st_mode & ALLPERMS) != private_file_mode)
+        std::ignore = fchmod(file.get(), private_file_mode);
     if (user_ && (flags & O_EXCL) != 0) give(file, *user_);
     return std::unique_ptr<File>(std::make_unique<OpenFile>(path, std::move(file), about, shared_));
 }
@@ -413,10 +445,7 @@ Result<> RealFolder::check_not_replaced(const std::string& name) {
 /// Unlocks bytes 1 to `progress` of the lock file. Byte 0 and all later bytes stay locked, so every
 /// version still finds the directory in use. A failure only makes a backup wait longer.
 void RealFolder::publish_progress(std::uint64_t progress) {
-    struct flock gap = whole_file();
-    gap.l_type = F_UNLCK;
-    gap.l_start = 1;
-    gap.l_len = static_cast<off_t>(progress);
+    struct flock gap = byte_range(F_UNLCK, 1, static_cast<off_t>(progress));
     (void)fcntl(lock_.get(), F_OFD_SETLK, &gap);
 }
 
@@ -430,6 +459,35 @@ std::optional<std::uint64_t> RealFolder::read_progress() const {
     rest.l_start = 1;
     if (fcntl(file.get(), F_OFD_GETLK, &rest) != 0 || rest.l_type == F_UNLCK) return std::nullopt;
     return rest.l_start == 0 ? 0 : static_cast<std::uint64_t>(rest.l_start) - 1;
+}
+
+// Requests and confirmations are read locks on the directory itself, which need no right to write
+// and exclude nothing. A backup locks byte 0, and the member locks bytes 1 to ticket + 1. After a
+// failure, the backup only counts as unconfirmed.
+
+io::Descriptor RealFolder::request_confirmation() const {
+    Descriptor own([&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+    struct flock request = byte_range(F_RDLCK, 0, 1);
+    (void)fcntl(own.get(), F_OFD_SETLK, &request);
+    return own;
+}
+
+bool RealFolder::is_confirmation_requested() const {
+    struct flock request = byte_range(F_WRLCK, 0, 1);
+    return fcntl(folder_.get(), F_OFD_GETLK, &request) == 0 && request.l_type != F_UNLCK;
+}
+
+void RealFolder::publish_confirmation(std::uint64_t ticket) {
+    struct flock confirmed = byte_range(F_RDLCK, 1, static_cast<off_t>(ticket + 1));
+    (void)fcntl(folder_.get(), F_OFD_SETLK, &confirmed);
+}
+
+std::optional<std::uint64_t> RealFolder::read_confirmation() const {
+    struct flock found = byte_range(F_WRLCK, 1, 1);
+    if (fcntl(folder_.get(), F_OFD_GETLK, &found) != 0 || found.l_type == F_UNLCK ||
+        found.l_len < 1)
+        return std::nullopt;
+    return static_cast<std::uint64_t>(found.l_len) - 1;
 }
 
 std::uint64_t RealFolder::boot() const {

@@ -18,6 +18,10 @@
 
 namespace quorate::storage {
 
+/// The modes of new files and directories, whatever the umask.
+inline constexpr mode_t private_file_mode = 0600;
+inline constexpr mode_t private_directory_mode = 0700;
+
 /// Returns an unusable_data error for the errno value `why`, as "WHAT PATH: REASON". If `why` is a
 /// lack of permission or resources, the message also gives the next step.
 Error file_error(const std::string& what, const std::string& path, int why);
@@ -33,7 +37,7 @@ public:
     static Result<std::unique_ptr<RealFolder>> lock(const std::string& path);
     /// Works like lock(), for a tool that changes the directory on a member's behalf. If the tool
     /// runs as root, new files belong to the member's user: the owner of the lock file or, if there
-    /// is none, of the directory.
+    /// is none, of the directory. New directories belong to the owner of the one that holds them.
     static Result<std::unique_ptr<RealFolder>> lock_for_member(const std::string& path);
     /// Works like lock_for_member(), for a subdirectory of a data directory. Fails if it is a
     /// symbolic link. The member's user could create one after a tool's check for links, and so
@@ -46,6 +50,11 @@ public:
     /// Returns the last value that the holder of the lock has passed to publish_progress(), or 0 if
     /// there is none. Returns nullopt if the directory is not locked now.
     std::optional<std::uint64_t> read_progress() const;
+    /// Requests confirmations from the member (write_progress.h) until the result is closed.
+    io::Descriptor request_confirmation() const;
+    /// Returns the highest ticket that the member has confirmed, or nullopt if no member runs or it
+    /// is older than version 0.5.0.
+    std::optional<std::uint64_t> read_confirmation() const;
     /// Returns the first failure to list the directory, or to open or read a file, that is no
     /// evidence of damage, such as a lack of permission, descriptors or memory. Returns nullopt if
     /// there was none.
@@ -63,6 +72,8 @@ public:
     Result<> check_present(const std::string& name, const File* opened) const override;
     Result<> check_not_replaced(const std::string& name) override;
     void publish_progress(std::uint64_t progress) override;
+    bool is_confirmation_requested() const override;
+    void publish_confirmation(std::uint64_t ticket) override;
     std::uint64_t boot() const override;
     void when_short(std::function<bool(Shortage)> wait) override {
         shared_->when_short = std::move(wait);
@@ -79,6 +90,7 @@ private:
         Error read_error(const std::string& what, const std::string& path);
     };
 
+    /// Locks the existing directory `path`. New files belong to `user`, if that is set.
     static Result<std::unique_ptr<RealFolder>> lock_as(const std::string& path,
                                                        std::optional<std::pair<uid_t, gid_t>> user,
                                                        int open_flags = 0);

@@ -91,10 +91,7 @@ Result<> remove_emptied(Steps& steps, const std::string& name) {
     std::error_code refused;
     std::filesystem::remove(steps.in(name), refused);
     if (refused) return file_error("cannot remove", steps.in(name), refused.value());
-    steps.on_rollback([where = steps.in(name)] {
-        std::error_code ignored;
-        std::filesystem::create_directory(where, ignored);
-    });
+    steps.on_rollback([path = steps.in("."), name] { (void)make_subdirectory(path, name); });
     return steps.folder().sync();
 }
 

@@ -5,6 +5,13 @@
 // (Folder::publish_progress()) at the beginning and at the end of each. A round ends once every
 // write that was queued at its beginning is on disk. So a reader must wait for the end of a round
 // that began after the reader did.
+//
+// The member itself may be behind its group, so a backup also requests a confirmation. The disk
+// thread checks for that request when it begins a round, and passes the counter's value to the
+// group's loop as a ticket. The loop syncs with the leader (group/log/syncs.h), and returns the
+// ticket once it has applied the leader's commit index. The disk thread publishes the ticket at the
+// end of the next round. A ticket above the value that the reader saw first thus proves that the
+// disk has every entry that was committed when the reader began.
 #pragma once
 
 #include <chrono>

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "durable_members.h"
+#include "terminal.h"
 
 namespace quorate::blackbox {
 namespace {
@@ -20,6 +21,36 @@ protected:
         const Ended ended = run(arguments);
         EXPECT_EQ(ended.status, status) << ended.errors;
         expect_text(ended.errors, {part});
+    }
+    /// Runs a bash script in the test's folder, with the executable as the command `quorate`.
+    Ended run_script(const std::string& script) const {
+        const std::string preamble = R"(set -eo pipefail; cd "$1"; quorate() { "$0" "$@"; }; )";
+        Process process(
+            Process::Program{.path = "/bin/bash",
+                             .arguments = {"-c", preamble + script, QUORATE_EXECUTABLE, folder_}});
+        Ended ended;
+        ended.status = process.await_exit().value_or(-1);
+        ended.errors = process.errors();
+        return ended;
+    }
+    void expect_script(const std::string& script, int status, const Arguments& errors = {}) const {
+        const Ended ended = run_script(script);
+        EXPECT_EQ(ended.status, status) << script << '\n' << ended.errors;
+        expect_text(ended.errors, errors);
+    }
+    /// Expects that a backup of member `i` succeeds with a warning, which the file keeps.
+    void expect_warning(std::size_t i) const {
+        const std::string warning = "may lack acknowledged writes";
+        const Ended ended = run({"backup", "--data-dir", directory(i), "--output", file_});
+        EXPECT_EQ(ended.status, 0);
+        expect_text(ended.errors, {warning});
+        expect_text(run({"inspect", "--input", file_}).output, {warning});
+        const Ended restored =
+            run({"restore", "--input", file_, "--data-dir", folder_ / "restored", "--json"});
+        expect_text(restored.errors, {warning});
+        expect_text(restored.output, {R"("may_lag":true)"});
+        std::filesystem::remove(file_);
+        std::filesystem::remove_all(folder_ / "restored");
     }
 
     const std::string file_ = folder_ / "backup";
@@ -81,6 +112,78 @@ TEST_F(BackupCommands, ContainEveryAcknowledgedWriteWhileTheMemberCompacts) {
     }
 }
 
+TEST_F(BackupCommands, WarnUnlessTheMemberConfirmsThatItIsCurrent) {
+    start_with_data();
+    for (std::size_t i = 0; i < members_.size(); ++i) {
+        EXPECT_EQ(back_up(i)["may_lag"], false);
+        std::filesystem::remove(file_);
+    }
+    // The backup begins before the member can notice that it is cut off.
+    for (const std::size_t i : {1U, 2U}) members_[i]->process.send_signal(SIGSTOP);
+    expect_warning(0);
+    for (const std::size_t i : {1U, 2U}) members_[i]->process.send_signal(SIGCONT);
+    say(*members_[0], "reconnected");
+    EXPECT_EQ(back_up(0)["may_lag"], false);
+    std::filesystem::remove(file_);
+
+    stop(1);
+    expect_warning(1);
+    members_[2]->process.kill();
+    expect_warning(2);
+}
+
+TEST_F(BackupCommands, WorkThroughPipes) {
+    members_.resize(1);
+    put(start(0), "/before");
+    stop(0);
+    const std::string backup = "quorate backup --data-dir m0 --output ";
+    expect_script(backup + "- | quorate restore --input - --data-dir piped", 0,
+                  {"Wrote to standard output"});
+    expect_script(backup + "/dev/stdout --json | quorate inspect --input /dev/stdin", 0,
+                  {R"("may_lag":false)"});
+    expect_script("umask 0; " + backup + "- > file; quorate inspect --input - < file;" +
+                      "test $(stat -c %a file) = 600",
+                  0);
+    expect_script(backup + ">(quorate inspect --input -); wait $!", 0);
+    expect_script("quorate inspect --input <(cat file)", 0);
+    expect_script("mkfifo fifo; " + backup + "fifo & quorate inspect --input fifo; wait $!", 0);
+
+    expect_script(backup + "- > /dev/full", 73, {"No space left"});
+    expect_script("head -c -1 file | quorate restore --input - --data-dir cut", 73, {"truncated"});
+    expect_script("cat file file | quorate inspect --input -", 73, {"extra data"});
+    expect_script("quorate keygen -", 64, {"standard output"});
+    EXPECT_FALSE(std::filesystem::exists(folder_ / "cut"));
+    EXPECT_FALSE(std::filesystem::exists(folder_ / "-"));
+
+    const std::string quorate = QUORATE_EXECUTABLE;
+    Terminal terminal(quorate + " backup --output - --data-dir " + directory(0) + "; " + quorate +
+                      " inspect --input -; echo status $?; read line");
+    EXPECT_TRUE(terminal.shows("to a terminal"));
+    EXPECT_TRUE(terminal.shows("from a terminal"));
+    EXPECT_TRUE(terminal.shows("status 64"));
+}
+
+TEST_F(BackupCommands, WorkOnExfatWithoutReplacingAFile) {
+    members_.resize(1);
+    put(start(0), "/before");
+    const Ended mounted = run_script(
+        "PATH=$PATH:/usr/sbin; mkdir stick; truncate -s 128M image; mkfs.exfat image;"
+        "device=$(losetup --find --show image); trap 'losetup --detach $device' EXIT;"
+        "mount.exfat-fuse $device stick > /dev/null 2>&1");
+    if (mounted.status != 0) GTEST_SKIP() << "needs root, exfat-fuse and exfatprogs";
+    const std::string backup = "quorate backup --data-dir m0 --output stick/monday";
+    // Both commands wait for the same confirmation, so both find the name vacant at first.
+    expect_script("{ " + backup + " && echo >> won; } & { " + backup +
+                      " && echo >> won; } & wait;" +
+                      "test $(wc -l < won) = 1; test \"$(ls -A stick)\" = monday",
+                  0, {"already exists"});
+    expect_script(
+        "quorate restore --input stick/monday --data-dir stick/data;"
+        "quorate inspect --data-dir stick/data; quorate keygen stick/key",
+        0);
+    expect_script("umount stick", 0);
+}
+
 TEST_F(BackupCommands, ReportBadArgumentsAndLeaveNothingBehind) {
     members_.resize(1);
     put(start(0), "/before");
@@ -88,7 +191,7 @@ TEST_F(BackupCommands, ReportBadArgumentsAndLeaveNothingBehind) {
     const std::string absent = folder_ / "absent";
     expect_failure({"backup", "--data-dir", directory(0)}, 64, "--output is required");
     expect_failure({"backup", "--data-dir", absent, "--output", file_}, 73, absent);
-    expect_failure({"backup", "--data-dir", folder_, "--output", file_}, 73, "no member data");
+    expect_failure({"backup", "--data-dir", folder_, "--output", file_}, 73, directory(0));
     expect_failure({"backup", "--data-dir", directory(0), "--output", absent + "/b"}, 73, absent);
     expect_failure({"restore", "--data-dir", absent}, 64, "--input is required");
     expect_failure({"restore", "--data-dir", absent, "--input", file_}, 73, file_);

@@ -10,7 +10,16 @@ void Syncs::ask(RequestId request, Nanos deadline) {
 }
 
 void Syncs::ask_for_replicas() {
-    if (std::ranges::find(waiting_, RequestId{0}, &Waiting::request) == waiting_.end()) ask(0);
+    const auto is_for_replicas = [](const Waiting& each) {
+        return each.request == 0 && each.ticket == 0;
+    };
+    if (std::ranges::none_of(waiting_, is_for_replicas)) ask(0);
+}
+
+void Syncs::ask_for_backup(std::uint64_t ticket) {
+    if (std::ranges::any_of(waiting_, [](const Waiting& each) { return each.ticket != 0; })) return;
+    ask(0);
+    waiting_.back().ticket = ticket;
 }
 
 void Syncs::fail(const Waiting& sync, ErrorCode code, const std::string& why) {
@@ -57,6 +66,7 @@ void Syncs::applied(std::uint64_t index) {
     std::erase_if(waiting_, [&](const Waiting& each) {
         const bool done = each.index != 0 && each.index <= index;
         if (done && each.round > stale_round_) synced_ = true;
+        if (done && each.ticket != 0) synced_ticket_ = each.ticket;
         if (done && each.request != 0)
             context_.outbox.post(RequestDone{each.request, {}, index, {}});
         return done;

@@ -36,6 +36,10 @@ public:
     /// Queues a sync that has no outcome and only updates is_synced(), unless one is queued
     /// already.
     void ask_for_replicas();
+    /// Queues a sync for a backup (storage/write_progress.h), unless one is queued already.
+    void ask_for_backup(std::uint64_t ticket);
+    /// Returns the ticket of such a sync that has completed since the last call, or 0.
+    std::uint64_t take_synced_ticket() { return std::exchange(synced_ticket_, 0); }
     /// Returns whether a sync that began after the last invalidate() has completed.
     bool is_synced() const { return synced_; }
     /// Call when this member may have missed commits, for example after a partition.
@@ -53,12 +57,13 @@ public:
 
 private:
     struct Waiting {
-        RequestId request = 0;  ///< 0 for ask_for_replicas().
+        RequestId request = 0;  ///< 0 for ask_for_replicas() and ask_for_backup().
         /// The number of the first query that was sent after this request arrived; 0 if none has
         /// been sent yet.
         std::uint64_t round = 0;
         std::uint64_t index = 0;  ///< The commit index to wait for; 0 if not yet known.
         Nanos deadline{};
+        std::uint64_t ticket = 0;  ///< 0 except for ask_for_backup().
     };
 
     void fail(const Waiting& sync, ErrorCode code, const std::string& why);
@@ -72,6 +77,7 @@ private:
     std::uint64_t answered_ = round_;  ///< The number of the last query that the leader answered.
     Nanos ask_again_at_ = base::never;
     bool synced_ = false;
+    std::uint64_t synced_ticket_ = 0;
     std::uint64_t stale_round_ = 0;  ///< The last query that was sent before invalidate().
 };
 

@@ -36,6 +36,12 @@ bool GroupLoop::finished() const {
 bool GroupLoop::has_backlog() const {
     return !impl_->backlog_.empty();
 }
+void GroupLoop::sync_for_backup(std::uint64_t ticket) {
+    if (impl_->inside_) impl_->inside_->syncs.ask_for_backup(ticket);
+}
+std::uint64_t GroupLoop::take_synced_ticket() {
+    return impl_->inside_ ? impl_->inside_->syncs.take_synced_ticket() : 0;
+}
 MemberId GroupLoop::id() const {
     return impl_->context_.self;
 }

@@ -47,6 +47,11 @@ public:
     bool finished() const;
     /// Returns whether commands of an earlier turn are still waiting. New ones would queue up.
     bool has_backlog() const;
+    /// Makes the next turn begin a sync for a backup (storage/write_progress.h). Does nothing while
+    /// this member is outside the group.
+    void sync_for_backup(std::uint64_t ticket);
+    /// Returns the ticket of such a sync that has completed since the last call, or 0.
+    std::uint64_t take_synced_ticket();
 
     // ---- observations, for status and for the simulator's checkers ----
     MemberId id() const;

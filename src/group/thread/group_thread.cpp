@@ -183,6 +183,7 @@ private:
         if (actions) actions_.take(inputs_.commands);
         if (disk_) {
             if (auto written = disk_->take()) inputs_.written.push_back(std::move(*written));
+            if (const std::uint64_t ticket = disk_->take_ticket()) loop_->sync_for_backup(ticket);
         }
         if (mailbox_.presses()) write_delay_.end();
         if (!write_delay_.goes_on(mailbox_.waiting(), read_monotonic())) {
@@ -195,6 +196,7 @@ private:
             leave_by_ = read_monotonic() + leave_bound + flush_bound;
         }
         loop_->turn(inputs_);
+        if (const std::uint64_t ticket = loop_->take_synced_ticket()) disk_->confirm(ticket);
         transport_->set_redial_after(redial_after_by(loop_->timing()));
         transport_->set_heartbeat(
             std::max(loop_->timing().heartbeat, loop_->timing().election_min / 3));

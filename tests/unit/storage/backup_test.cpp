@@ -4,10 +4,12 @@
 
 #include <malloc.h>
 
+#include <array>
 #include <atomic>
 #include <fstream>
 #include <future>
 #include <sstream>
+#include <thread>
 
 #include "codec/snapshot_image.h"
 #include "sample_directory.h"
@@ -86,7 +88,7 @@ class NumberedLog {
 public:
     explicit NumberedLog(Folder& folder, Role role = Role::member, std::size_t file_bytes = 2048)
         : writer_(folder, owner, 1, {}, {.file_bytes = file_bytes}) {
-        consensus::Founding founding = consensus::founded_by(3);
+        consensus::Founding founding = consensus::founded_by(3, {.size = 3});
         founding.roster[0].role = role;
         founding.roster[0].token = 1;
         group_.machine = consensus::StateMachine(founding);
@@ -331,13 +333,58 @@ TEST_F(Backups, WaitForWritesThatAreQueuedBehindAStalledOne) {
     const auto written = back_up_data(path_, file_);
     ASSERT_TRUE(written) << written.error().message;
     EXPECT_EQ(written->last_index, 44u);
-    EXPECT_FALSE(written->may_lag);
+}
+
+TEST_F(Backups, AreCurrentOnlyAfterASyncThatBeganLaterAndItsWrites) {
+    auto locked = RealFolder::lock(path_);
+    const auto reader = RealFolder::open_read_only(path_);
+    ASSERT_TRUE(locked && reader);
+    const MemberId id = owner_of(**locked).value_or(MemberId{});
+    LogState log_state = recover(**locked, id, nullptr)->log_state;
+    const auto disk =
+        Disk::open(std::move(*locked), id, 2, std::move(log_state),
+                   {.file_bytes = 4096, .check_every = std::chrono::milliseconds(5)}, [] {});
+    ASSERT_TRUE(disk);
+    const auto await = [](const auto& condition) {
+        const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+        while (!condition() && std::chrono::steady_clock::now() < until)
+            std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    };
+    await([&] { return (*reader)->read_progress() > 0u; });
+    EXPECT_EQ((*disk)->take_ticket(), 0u) << "no backup has asked yet";
+
+    auto first = std::async(std::launch::async, [&] { return back_up_data(path_, file_); });
+    std::uint64_t ticket = 0;
+    await([&] { return (ticket = (*disk)->take_ticket()) != 0; });
+    (*disk)->write(1, {.entries = {NumberedLog::creation(2, 44, "caught up")}});
+    // The first ticket may precede the backup's start.
+    await([&] {
+        if (const std::uint64_t later = (*disk)->take_ticket()) (*disk)->confirm(later);
+        return first.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
+    const auto current = first.get();
+    ASSERT_TRUE(current) << current.error().message;
+    EXPECT_EQ(current->last_index, 44u);
+    EXPECT_FALSE(current->may_lag);
+
+    std::filesystem::remove(file_);
+    const auto unconfirmed = back_up_data(path_, file_);
+    ASSERT_TRUE(unconfirmed) << unconfirmed.error().message;
+    EXPECT_TRUE(unconfirmed->may_lag) << "the earlier confirmation must not count";
 }
 
 TEST_F(Backups, RecordThatAnOlderMemberCannotConfirmItsWrites) {
     const auto locked = RealFolder::lock(path_);
     ASSERT_TRUE(back_up_data(path_, file_));
     EXPECT_TRUE(inspect_backup(file_)->may_lag);
+}
+
+TEST_F(Backups, ReportAClosedPipeWithoutASignal) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(pipe(ends.data()), 0);
+    close(ends[0]);
+    expect_refusal(back_up_data(path_, "/dev/fd/" + std::to_string(ends[1])), "Broken pipe");
+    close(ends[1]);
 }
 
 TEST_F(Backups, RefuseAWitnessAnObserverAndADamagedLog) {

@@ -39,6 +39,20 @@ TEST(Syncs, ShareOneQueryAndCompleteWhenItsIndexIsApplied) {
     EXPECT_EQ(here.syncs.next_deadline(), base::never);
 }
 
+TEST(Syncs, ReturnABackupsTicketOnlyWhenTheLeadersIndexIsApplied) {
+    Syncing here;
+    here.syncs.ask_for_backup(7);
+    here.syncs.on_turn();
+    here.syncs.ask_for_backup(9);
+    here.syncs.answered(1, 40);
+    here.syncs.applied(39);
+    EXPECT_EQ(here.syncs.take_synced_ticket(), 0u);
+    here.syncs.applied(40);
+    EXPECT_EQ(here.syncs.take_synced_ticket(), 7u);
+    EXPECT_EQ(here.syncs.take_synced_ticket(), 0u);
+    EXPECT_TRUE(here.told<RequestDone>().empty());
+}
+
 TEST(Syncs, ReplyDoesNotCompleteASyncRequestedAfterItsQuery) {
     Syncing here;
     here.syncs.ask(1);
