@@ -553,6 +553,8 @@ struct Inspect {
   polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
   paced @9 :Bool;               # for `registry`: the member may shorten pages to suit the link
   continueAlone @10 :Bool;      # for `status`: call Group::continue_alone(); an older member returns its status
+  # For `registry`: if nonzero, the read must be linearizable, and may wait this long for the leader.
+  syncWithinMs @11 :UInt32;
 
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }
@@ -572,6 +574,18 @@ struct Inspection {
   datagramProblem @9 :Text;
   transfers @10 :List(TransferStatus);
   keyFile @11 :Text;            # the file that authorizes the client's key at this member
+  attendance @12 :Attendance;   # null from 0.4.0
+}
+
+# The planned members that take no part in the group.
+struct Attendance {
+  struct Member {
+    name @0 :Text;
+    endpoint @1 :Text;
+    problem @2 :Text;
+  }
+  missing @0 :UInt32;
+  known @1 :List(Member);
 }
 
 # See include/quorate/transfer_status.h.
@@ -619,6 +633,7 @@ struct MachineStatus {
   commandBytes @2 :UInt64;
   commandLimitBytes @3 :UInt64;
   replicas @4 :List(Replica);
+  commonVersion @5 :UInt32;
 }
 
 # One page of registry nodes, sorted by path component by component, so that each node follows its
@@ -628,6 +643,7 @@ struct RegistryPage {
   more @1 :Bool;
   # Change number (like ZooKeeper's zxid) of the last change anywhere in the registry.
   changedAt @2 :UInt64;
+  synced @3 :Bool;              # the read is linearizable; never set by 0.4.0
 }
 
 struct RegistryNode {

@@ -1,5 +1,6 @@
 #include "apps/common/machine_output.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::apps {
@@ -21,14 +22,20 @@ nlohmann::ordered_json describe_machines(const std::vector<MachineStatus>& machi
                        {"snapshot_bytes", machine.snapshot_bytes},
                        {"command_bytes", machine.command_bytes},
                        {"command_limit_bytes", machine.command_limit_bytes},
+                       {"common_version", machine.common_version},
                        {"replicas", std::move(replicas)}});
     }
     return all;
 }
 
 std::string readable_machine(const MachineStatus& machine) {
-    return machine.name + ": snapshot " + std::to_string(machine.snapshot_bytes) +
-           " bytes, commands " + std::to_string(machine.command_bytes) + " bytes";
+    const std::string text = machine.name + ": snapshot " + std::to_string(machine.snapshot_bytes) +
+                             " bytes, commands " + std::to_string(machine.command_bytes) + " bytes";
+    if (machine.common_version != 0)
+        return text + ", common version " + std::to_string(machine.common_version);
+    const bool has_versions = std::ranges::any_of(
+        machine.replicas, [](const ReplicaStatus& replica) { return replica.version != 0; });
+    return has_versions ? text + ", common version 0 or unknown" : text;
 }
 
 std::string readable_replica(const ReplicaStatus& replica) {

@@ -59,6 +59,7 @@ constexpr Name names[] = {
     {"InspectorOptions::listen", "--listen"},
     {"InspectorOptions::group", "--group"},
     {"InspectorOptions::seeds", "--seed"},
+    {"InspectorOptions::stale", "--stale"},
     {"InspectorOptions::search_time", "--search-ms"},
     {"InspectorOptions::beacon_interface", "--beacon-interface"},
     {"InspectorOptions::beacon", "--beacon"},

@@ -52,11 +52,19 @@ void RegistryHandler::report_session_changes() {
 Result<Json> RegistryHandler::get(const std::string& path) const {
     if (auto why = registry_.problem()) return *why;
     const Node node = registry_.find(path);
-    if (!node) return Error{ErrorCode::no_node, path + ": there is no such node"};
-    return Json{{"data", describe_bytes(node.data())},
-                {"version", node.version()},
-                {"children", names_of(node)},
-                {"ephemeral", node.ephemeral()}};
+    const bool is_stale = registry_.session() != Session::connected;
+    if (!node) {
+        return Error{
+            ErrorCode::no_node,
+            path + ": there is no such node" +
+                (is_stale ? " in this member's copy, which is stale without a quorum" : "")};
+    }
+    Json reply{{"data", describe_bytes(node.data())},
+               {"version", node.version()},
+               {"children", names_of(node)},
+               {"ephemeral", node.ephemeral()}};
+    if (is_stale) reply["stale"] = true;
+    return reply;
 }
 
 Result<> RegistryHandler::view(const std::string& path, bool only_changes) {

@@ -119,6 +119,8 @@ int members_command(const Arguments& arguments) {
                            print(describe_members(*answer));
                        } else {
                            std::cout << readable_members(*answer, Screen::of(STDOUT_FILENO));
+                           if (is_stale(answer->status))
+                               complain("members", std::string("warning: ") + stale_view);
                        }
                        return Done{};
                    });

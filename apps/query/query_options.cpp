@@ -50,13 +50,17 @@ OptionGroups inspect_options(const std::string& name) {
         options.add_options()
             ("ready", po::bool_switch(), "exit with 69 unless the member has joined and has a quorum; for readiness probes");
     }
+    if (name == "registry" || name == "history") {
+        options.add_options()
+            ("stale", po::bool_switch(), "read the member's own copy, which may be outdated, and needs no quorum");
+    }
     if (name == "switchover") {
         options.add_options()
             ("to", po::value<std::string>(), "name of the member to make active (default: a ready standby)");
     }
     if (name == "maintenance") {
         options.add_options()
-            ("absent", po::bool_switch(), "on: accept a NAME that is not in the group now, such as a machine that is switched off");
+            ("absent", po::bool_switch(), "accept a NAME that is not in the group now, such as a machine that is switched off");
     }
     if (name == "switchover" || name == "maintenance") {
         options.add_options()
@@ -138,13 +142,15 @@ struct OptionOfSome {
     std::vector<std::string> words;  ///< of `registry`, that look at it
 };
 const std::vector<OptionOfSome>& options_of_some() {
-    static const std::vector<OptionOfSome> all{{"interval-ms", {"watch"}},
-                                               {"version", {"set", "rm"}},
-                                               {"sequential", {"create"}},
-                                               {"parents", {"create"}},
-                                               {"recursive", {"rm"}},
-                                               {"trim", {"import", "copy"}},
-                                               {"dry-run", {"import", "copy", "rm --recursive"}}};
+    static const std::vector<OptionOfSome> all{
+        {"interval-ms", {"watch"}},
+        {"version", {"set", "rm"}},
+        {"sequential", {"create"}},
+        {"parents", {"create"}},
+        {"recursive", {"rm"}},
+        {"stale", {"ls", "get", "stat", "tree", "watch", "export", "import", "rm --recursive"}},
+        {"trim", {"import", "copy"}},
+        {"dry-run", {"import", "copy", "rm --recursive"}}};
     return all;
 }
 
@@ -249,6 +255,7 @@ InspectCommandOptions check_any(const po::variables_map& map) {
     if (map.count("output") > 0) check_registry(map, options);
     if (map.count("wait-ms") > 0) options.wait = milliseconds_in(map, "wait-ms", 1);
     options.absent = map.count("absent") > 0 && map["absent"].as<bool>();
+    options.inspector.stale = map.count("stale") > 0 && map["stale"].as<bool>();
     options.ready = map.count("ready") > 0 && map["ready"].as<bool>();
     if (map.count("to") > 0) {
         options.to = map["to"].as<std::string>();
@@ -275,6 +282,13 @@ InspectCommandOptions check_continue_alone(const po::variables_map& map) {
             "--config identifies the survivor only if the file has `listen` with a fixed port, and "
             "no --seed is given: use --connect"};
     }
+    return options;
+}
+
+/// `watch` shows one member's view, and reports when that becomes stale.
+InspectCommandOptions check_watch(const po::variables_map& map) {
+    InspectCommandOptions options = check(map);
+    options.inspector.stale = true;
     return options;
 }
 
@@ -314,6 +328,8 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
         return parse_options<InspectCommandOptions>(arguments, described, check_page);
     if (name == "continue-alone")
         return parse_options<InspectCommandOptions>(arguments, described, check_continue_alone);
+    if (name == "watch")
+        return parse_options<InspectCommandOptions>(arguments, described, check_watch);
     if (name != "registry" && name != "maintenance")
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
@@ -455,8 +471,10 @@ Manual maintenance_manual() {
     Manual manual = standby_manual(
         "maintenance", " on|off NAME",
         "While maintenance is on, the member NAME under quorate run never becomes active,\n"
-        "but still votes. If it is active, it first hands over as planned. The group\n"
-        "stores the order under the member's --name, so it survives that member's restart.\n"
+        "but still votes. If it is active, it first hands over as planned. NAME must be\n"
+        "unique, and must not be a default name with a process id. The member stores the\n"
+        "order in its --data-dir or $STATE_DIRECTORY, so that it outlasts a restart of all\n"
+        "members. If it cannot, the command prints a warning.\n"
         "\n"
         "Exits with 0 once the order is in effect, or with 1 if it is refused.\n",
         "  # Take anna out of service, and put it back:\n"
@@ -525,6 +543,8 @@ Manual registry_manual() {
             .about =
                 "Reads or changes a group's registry, a replicated tree of named nodes, through\n"
                 "a running member. Arguments after -- are never treated as options.\n"
+                "\n"
+                "A read returns the current state, or fails if the member has no quorum.\n"
                 "\n"
                 "copy works between two ZooKeeper ensembles instead. FROM and TO are connect\n"
                 "strings (HOST:PORT,...[/CHROOT]) of Apache ZooKeeper or of quorate serve. If\n"

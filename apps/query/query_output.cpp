@@ -9,6 +9,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
 #include "apps/common/machine_output.h"
+#include "apps/common/option_words.h"
 #include "apps/common/path_output.h"
 #include "apps/common/transfer_output.h"
 #include "support/safe_text.h"
@@ -144,7 +145,35 @@ std::string readable_standby(const GroupStatus& status, const Screen& screen) {
     return text;
 }
 
+/// Returns the lines of `quorate status` about missing and refused members, if there are any.
+std::string readable_missing(const InspectedStatus& inspected, const Screen& screen) {
+    std::string names;
+    std::string refusals;
+    for (const MissingMember& member : inspected.missing_members) {
+        const std::string one = member.name + " at " + member.endpoint;
+        names += (names.empty() ? "" : ", ") + one;
+        if (member.problem.empty()) continue;
+        refusals += "spec         " +
+                    screen.paint(Colour::red, one + ": " + translate_option_names(member.problem)) +
+                    '\n';
+    }
+    if (inspected.missing == 0) return refusals;
+    const std::size_t named = inspected.missing_members.size();
+    std::string line = std::to_string(inspected.missing) + " of " +
+                       std::to_string(inspected.status.size) +
+                       (named > inspected.missing ? ", among " : ": ") + names;
+    if (named < inspected.missing) {
+        line += (named == 0 ? "" : ", and ") + std::to_string(inspected.missing - named) +
+                " that this member has not met";
+    }
+    return "missing      " + screen.paint(Colour::yellow, line) + '\n' + refusals;
+}
+
 }  // namespace
+
+bool is_stale(const GroupStatus& status) {
+    return status.incarnation && !status.quorum;
+}
 
 std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
     std::vector<Json> all;
@@ -199,6 +228,16 @@ Json describe_status(const InspectedStatus& inspected) {
     add_status(json, inspected.status);
     json["size"] = inspected.status.size;
     json["pair"] = inspected.status.pair;
+    json["stale"] = is_stale(inspected.status);
+    json["missing"] = inspected.missing;
+    json["missing_members"] = Json::array();
+    for (const MissingMember& member : inspected.missing_members) {
+        json["missing_members"].push_back(
+            {{"name", member.name},
+             {"endpoint", member.endpoint},
+             {"problem",
+              member.problem.empty() ? Json() : Json(translate_option_names(member.problem))}});
+    }
     if (!inspected.machines.empty()) json["machines"] = describe_machines(inspected.machines);
     json["leader_name"] = name_in(inspected.status.members, inspected.status.leader);
     if (!inspected.status.beacon_problem.empty()) {
@@ -249,7 +288,9 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << "may_fail     " << status.may_fail << '\n'
          << "size         " << status.size << (status.pair ? ", a pair" : "") << '\n'
          << "members      " << status.members.size() << '\n'
-         << readable_standby(status, screen);
+         << readable_missing(inspected, screen);
+    if (is_stale(status)) text << "stale        " << judged(false, stale_view) << '\n';
+    text << readable_standby(status, screen);
     for (const MemberInfo& member : status.members) {
         if (standby::is_tie_breaker(member)) text << "tie-breaker  " << member.name << '\n';
     }
@@ -258,7 +299,7 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     const std::string& waiting =
         status.waiting_for.empty() ? status.join_problem : status.waiting_for;
     if (!waiting.empty()) {
-        text << "waiting      " << judged(false, waiting) << '\n';
+        text << "waiting      " << judged(false, translate_option_names(waiting)) << '\n';
     } else if (!status.leader && !is_leaderless) {
         text << "waiting      " << judged(false, "for a leader: start or reconnect the others")
              << '\n';
@@ -327,6 +368,7 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
         if (const auto program = standby::program_of(member, inspected.status))
             add_program(all.back(), *program);
         if (standby::is_tie_breaker(member)) all.back()["tie_breaker"] = true;
+        if (is_stale(inspected.status)) all.back()["stale"] = true;
     }
     return all;
 }

@@ -10,6 +10,11 @@
 
 namespace quorate::apps {
 
+/// Returns true if the group may have changed without the member's knowledge, for lack of a quorum.
+bool is_stale(const GroupStatus& status);
+inline constexpr const char* stale_view =
+    "without a quorum, this member's view of the others may be outdated";
+
 /// `groups`: one object each, and a paragraph each. `looked`: where they were looked for.
 std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups);
 std::string readable_groups(const std::vector<FoundGroup>& groups, const InspectorOptions& looked);

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "apps/common/event_output.h"
+#include "apps/common/option_words.h"
+#include "apps/common/subcommand.h"
 #include "apps/query/query_output.h"
 #include "apps/query/reader_watch.h"
 
@@ -79,22 +81,32 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
     // Registry responses do not name the group, so the name comes from a status query.
     const auto member_status = inspector.status();
     if (!member_status) return member_status.error();
-    const auto report = [&](const Seen& before, const Seen& now) {
+    const auto print = [&](const Json& event) {
         std::cout << format_line(options.json ? Style::json : Style::readable, member_status->group,
-                                 describe(path, before, now))
+                                 event)
                   << std::flush;
     };
     const auto first = inspector.registry(path, 1);
     if (!first) return first.error();
     Seen known = Seen::of(first->nodes);
-    report({}, known);
+    print(describe(path, {}, known));
+    bool is_silent = false;
     while (wait_for_next_poll(options.interval)) {
-        const auto alone = inspector.registry(path);
-        if (!alone || known.is_as_known(alone->nodes)) continue;
-        const auto nodes = inspector.registry(path, 1);
-        if (!nodes) continue;  // the member may be restarting, so keep polling
-        Seen now = Seen::of(nodes->nodes);
-        if (!now.is(known)) report(known, now);
+        auto read = inspector.registry(path);
+        const bool has_changed = read && !known.is_as_known(read->nodes);
+        if (has_changed) read = inspector.registry(path, 1);
+        if (!read) {
+            // The member may be restarting or partitioned for a moment, so keep polling.
+            if (std::exchange(is_silent, true)) continue;
+            const std::string message = translate_option_names(read.error().message);
+            print({{"event", "silent"}, {"path", path}, {"message", message}});
+            complain("registry", "warning: the watch is interrupted: " + read.error().message);
+            continue;
+        }
+        if (std::exchange(is_silent, false)) print({{"event", "answers"}, {"path", path}});
+        if (!has_changed) continue;
+        Seen now = Seen::of(read->nodes);
+        if (!now.is(known)) print(describe(path, known, now));
         known = std::move(now);
     }
     return Done{};

@@ -9,7 +9,7 @@
 namespace quorate::apps {
 
 /// Watches `path` until standard output is closed. Returns an error only if the initial queries
-/// fail.
+/// fail. Later failures are reported by the events `silent` and `answers`.
 Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
                     const std::string& path);
 

@@ -50,6 +50,14 @@ struct InspectorOptions {
     bool stale = false;
 };
 
+/// A member that takes no part in the group, as the queried member last knew it.
+struct MissingMember {
+    std::string name;
+    std::string endpoint;
+    /// If it was refused for its GroupSpec: the field that differs, both values, and the next step. Otherwise empty.
+    std::string problem = {};
+};
+
 /// What a member answered.
 struct InspectedStatus {
     std::string group;  ///< TYPE.INSTANCE
@@ -62,6 +70,11 @@ struct InspectedStatus {
     /// The file that authorizes the inspector's key, relative to the member's directory of authorized keys. Empty without
     /// keys, and from a member before 0.4.0.
     std::string key_file = {};
+    /// How many of the GroupStatus::size planned members are absent or silent. 0 in a leaderless group.
+    std::uint32_t missing = 0;
+    /// The absent, silent and refused members that the queried member has met since it started, sorted by name. There
+    /// are more than `missing` if a surplus member was refused, or if it is unknown which of them a newcomer replaced.
+    std::vector<MissingMember> missing_members = {};
 };
 struct InspectedElections {
     std::string group;
@@ -132,8 +145,11 @@ public:
     Result<InspectedPolls> polls();
 
     /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by
-    /// name. Empty: there is no such node. Further errors: not_coordinated, no_quorum (the member is in no group yet),
-    /// bad_argument (it is a witness). With `enough_bytes`, it stops at the first answer by which it has read that many
+    /// name. Empty: there is no such node. The read includes every change that was completed before the call, unless
+    /// InspectorOptions::stale is set. It waits for a leader for three quarters of the timeout, and at most about 5 s.
+    /// Further errors: not_coordinated, no_quorum (the member is in no group yet, or cannot confirm that its copy is
+    /// current), no_access (a read-only key at a member of 0.4.0, without `stale`), bad_argument (it is a witness).
+    /// With `enough_bytes`, it stops at the first answer by which it has read that many
     /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and at most about 256 KiB.
     Result<InspectedRegistry> registry(const std::string& path, std::uint32_t levels = 0,
                                        std::optional<std::uint64_t> enough_bytes = {});

@@ -13,6 +13,8 @@ void describe_machines(const StateMachine& state, std::vector<MachineStatus>& ma
         status->snapshot_bytes = machine.control->snapshot_report.state_bytes;
         status->command_bytes = machine.commands.size();
         status->command_limit_bytes = machine.command_limit();
+        status->common_version =
+            std::min(machine.control->common_version(), machine.control->oldest_absent());
         const std::uint64_t end = machine.commands.end();
         std::size_t count = 0;
         for (const ReplicaNote& note : machine.control->notes) {

@@ -1,8 +1,11 @@
 #include "quorate/inspector.h"
 
+#include <algorithm>
+
 #include "base/hidden.h"
 #include "io/fork_watch.h"
 #include "observe/query_client.h"
+#include "observe/registry_read.h"
 #include "observe/search.h"
 #include "registry/transaction_parts.h"
 
@@ -20,6 +23,7 @@ public:
     }
 
     const std::string& endpoint() const { return endpoint_; }
+    const InspectorOptions& options() const { return options_; }
     bool in_child() const { return fork_.in_child(); }
 
     /// Makes sure that there is somebody to ask. After an error nothing was asked.
@@ -89,11 +93,21 @@ std::string Inspector::endpoint() const {
 }
 
 namespace {
-/// Whoever answers a question with the answer to another is no member of ours.
-Error wrong_answer() {
-    return {ErrorCode::no_answer,
-            "invalid response from the member: its type does not match the query"};
+
+using observe::wrong_answer;
+
+/// Returns what the roster shows of the missing members, which a member of 0.4.0 does not report.
+wire::Attendance attendance_by_roster(const GroupStatus& status) {
+    if (!status.incarnation) return {};
+    wire::Attendance attendance{status.size};
+    for (const MemberInfo& member : status.members) {
+        if (member.role == Role::observer) continue;
+        if (!member.alive) attendance.known.push_back({member.name, member.endpoint});
+        if (member.alive && attendance.missing > 0) --attendance.missing;
+    }
+    return attendance;
 }
+
 }  // namespace
 
 Result<InspectedStatus> Inspector::status() {
@@ -102,6 +116,13 @@ Result<InspectedStatus> Inspector::status() {
     auto* status = std::get_if<GroupStatus>(&answer->response.answer);
     if (status == nullptr) return wrong_answer();
     status->id = answer->from.sender;
+    const wire::Attendance attendance =
+        answer->response.attendance.value_or(attendance_by_roster(*status));
+    std::vector<MissingMember> missing;
+    missing.reserve(attendance.known.size());
+    for (const wire::Absentee& each : attendance.known)
+        missing.push_back({each.name, each.endpoint, each.problem});
+    std::ranges::sort(missing, {}, &MissingMember::name);
     return InspectedStatus{std::string(answer->from.group),
                            answer->response.name,
                            std::move(*status),
@@ -109,7 +130,9 @@ Result<InspectedStatus> Inspector::status() {
                            std::move(answer->response.paths),
                            std::move(answer->response.datagram_problem),
                            std::move(answer->response.transfers),
-                           std::move(answer->response.key_file)};
+                           std::move(answer->response.key_file),
+                           attendance.missing,
+                           std::move(missing)};
 }
 
 Result<InspectedElections> Inspector::elections() {
@@ -136,42 +159,9 @@ Result<InspectedPolls> Inspector::polls() {
 
 Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels,
                                               std::optional<std::uint64_t> enough_bytes) {
-    InspectedRegistry all;
-    std::uint64_t bytes = 0;
-    wire::Inspect question{.subject = wire::Inspect::Subject::registry,
-                           .reply_to = {},
-                           .path = path,
-                           .levels = levels,
-                           .view = observe::random_number(),
-                           .paced = true};
-    // `enough_bytes` ends the read where a full-sized page would end, whatever the link's rate.
-    std::size_t page_nodes = 0;
-    std::size_t page_bytes = 0;
-    for (bool more = true; more;) {
-        auto answer = impl_->ask(question);
-        if (!answer) return answer.error();
-        const auto* refused = std::get_if<RequestDone>(&answer->response.answer);
-        if (refused != nullptr && refused->error) return *refused->error;
-        const auto* page = std::get_if<wire::RegistryPage>(&answer->response.answer);
-        if (page == nullptr) return wrong_answer();
-        if (all.nodes.empty()) all.changed_at = page->changed_at;
-        for (const wire::RegistryNode& node : page->nodes) {
-            if (page_nodes == wire::RegistryPage::most_nodes ||
-                (page_nodes > 0 && page_bytes + node.data.size() > wire::RegistryPage::max_bytes)) {
-                if (enough_bytes && bytes >= *enough_bytes) return all;
-                page_nodes = page_bytes = 0;
-            }
-            ++page_nodes;
-            page_bytes += node.data.size();
-            bytes += node.path.size() + node.data.size();
-            all.nodes.push_back({node.path, std::string(node.data.view()), node.version,
-                                 node.ephemeral, node.created_at, node.changed_at, node.created_ms,
-                                 node.changed_ms, node.children, node.withheld, node.children_at});
-        }
-        more = page->more && !page->nodes.empty();
-        if (more) question.after = page->nodes.back().path;
-    }
-    return all;
+    return observe::read_registry(
+        [this](const wire::Inspect& question) { return impl_->ask(question); }, impl_->options(),
+        {path, levels, enough_bytes});
 }
 
 Result<RequestDone> Inspector::change(const Transaction& parts) {

@@ -55,6 +55,11 @@ std::uint64_t random_number() {
     return static_cast<std::uint64_t>(io::read_monotonic().count());
 }
 
+Error wrong_answer() {
+    return {ErrorCode::no_answer,
+            "invalid response from the member: its type does not match the query"};
+}
+
 QueryClient::QueryClient(InspectorOptions options)
     : options_(std::move(options)), self_{random_number(), random_number()} {}
 

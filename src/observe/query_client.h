@@ -27,6 +27,9 @@ namespace quorate::observe {
 /// Returns a random number for use as a query's nonce or as part of the client's id.
 std::uint64_t random_number();
 
+/// Returns the error for a response whose type does not match the query.
+Error wrong_answer();
+
 class QueryClient {
 public:
     /// Uses only `listen`, `timeout`, `security` and `group` of the options.

@@ -517,6 +517,7 @@ struct Writer {
         to.setAfter(as_text(m.after));
         to.setView(m.view);
         to.setPaced(m.paced);
+        to.setSyncWithinMs(m.sync_within_ms);
         if (m.parts.empty()) return;  // a null list takes no room
         consensus::write_parts(to.initParts(count_of(m.parts.size())), m.parts);
     }

@@ -400,6 +400,9 @@ struct Inspect {
     bool paced = false;        ///< the member may shorten pages to suit the link
     // change
     std::vector<registry::Part> parts = {};
+    /// If nonzero, a read of the registry must be linearizable, and may wait this long for the
+    /// leader. Release 0.4.0 ignores it.
+    std::uint32_t sync_within_ms = 0;
 };
 struct RegistryNode {
     std::string path;
@@ -421,6 +424,18 @@ struct RegistryPage {
     std::vector<RegistryNode> nodes;
     bool more = false;
     std::uint64_t changed_at = 0;  ///< grows with each change of the whole registry
+    bool synced = false;           ///< true if the member has honoured Inspect::sync_within_ms
+};
+/// A member that takes no part in the group (quorate::MissingMember).
+struct Absentee {
+    std::string name;
+    std::string endpoint;
+    std::string problem = {};
+};
+/// See InspectedStatus::missing and InspectedStatus::missing_members.
+struct Attendance {
+    std::uint32_t missing = 0;
+    std::vector<Absentee> known = {};
 };
 struct Inspection {
     std::uint64_t nonce = 0;
@@ -433,6 +448,7 @@ struct Inspection {
     std::string datagram_problem = {};           ///< accompanies a GroupStatus
     std::vector<TransferStatus> transfers = {};  ///< accompanies a GroupStatus
     std::string key_file = {};                   ///< accompanies a GroupStatus
+    std::optional<Attendance> attendance = {};   ///< accompanies a GroupStatus, except from 0.4.0
 };
 
 using Body =

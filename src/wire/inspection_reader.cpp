@@ -34,6 +34,7 @@ Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
     read.levels = source.getLevels();
     read.view = source.getView();
     read.paced = source.getPaced();
+    read.sync_within_ms = source.getSyncWithinMs();
     return read;
 }
 
@@ -60,6 +61,15 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
                                           required_name(each.getName()), each.getDoneBytes(),
                                           each.getTotalBytes(),
                                           static_cast<double>(each.getBytesPerSecond())});
+            }
+            if (!source.hasAttendance()) return read;
+            read.attendance = Attendance{source.getAttendance().getMissing()};
+            require(source.getAttendance().getKnown().size() <= limits_.members,
+                    "too many missing members in a status response");
+            for (const auto each : source.getAttendance().getKnown()) {
+                read.attendance->known.push_back({required_name(each.getName()),
+                                                  endpoint_or_none(each.getEndpoint()),
+                                                  sentence(each.getProblem())});
             }
             return read;
         case capn::Inspection::ELECTIONS: {
@@ -90,6 +100,7 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
 MachineStatus FrameReader::machine_status(capn::MachineStatus::Reader source) const {
     MachineStatus read{required_name(source.getName()), source.getSnapshotBytes(),
                        source.getCommandBytes(), source.getCommandLimitBytes()};
+    read.common_version = source.getCommonVersion();
     require(source.getReplicas().size() <= limits_.members,
             "too many replicas in a status response");
     for (const auto each : source.getReplicas()) {

@@ -197,6 +197,7 @@ void write_machine_status(capn::MachineStatus::Builder to, const MachineStatus& 
     to.setSnapshotBytes(machine.snapshot_bytes);
     to.setCommandBytes(machine.command_bytes);
     to.setCommandLimitBytes(machine.command_limit_bytes);
+    to.setCommonVersion(machine.common_version);
     auto list = to.initReplicas(count_of(machine.replicas.size()));
     for (unsigned i = 0; i < list.size(); ++i) {
         const ReplicaStatus& replica = machine.replicas[i];
@@ -222,6 +223,16 @@ void write_paths(capn::Inspection::Builder to, const std::vector<PathStatus>& pa
     }
 }
 
+void write_attendance(capn::Attendance::Builder to, const Attendance& attendance) {
+    to.setMissing(attendance.missing);
+    auto list = to.initKnown(count_of(attendance.known.size()));
+    for (unsigned i = 0; i < list.size(); ++i) {
+        list[i].setName(as_text(attendance.known[i].name));
+        list[i].setEndpoint(as_text(attendance.known[i].endpoint));
+        list[i].setProblem(as_text(attendance.known[i].problem));
+    }
+}
+
 void write_transfers(capn::Inspection::Builder to, const std::vector<TransferStatus>& transfers) {
     auto list = to.initTransfers(count_of(transfers.size()));
     for (unsigned i = 0; i < list.size(); ++i) {
@@ -237,13 +248,18 @@ void write_transfers(capn::Inspection::Builder to, const std::vector<TransferSta
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    std::size_t words = 6 + words_of(inspection.datagram_problem) + words_of(inspection.key_file);
+    std::size_t words = 7 + words_of(inspection.datagram_problem) + words_of(inspection.key_file);
+    if (inspection.attendance) {
+        words += 3;
+        for (const Absentee& each : inspection.attendance->known)
+            words += 3 + words_of(each.name) + words_of(each.endpoint) + words_of(each.problem);
+    }
     for (const TransferStatus& transfer : inspection.transfers)
         words += transfer_words + words_of(transfer.name);
     for (const PathStatus& path : inspection.paths)
         words += path_words + words_of(path.name) + words_of(path.endpoint);
     for (const MachineStatus& machine : inspection.machines) {
-        words += 6 + words_of(machine.name);
+        words += 7 + words_of(machine.name);
         for (const ReplicaStatus& replica : machine.replicas) {
             words += 6 + words_of(replica.name) + words_of(replica.problem);
         }
@@ -260,6 +276,7 @@ void write_inspection(capn::Inspection::Builder to, const Inspection& inspection
     if (!inspection.datagram_problem.empty())
         to.setDatagramProblem(as_text(inspection.datagram_problem));
     if (!inspection.key_file.empty()) to.setKeyFile(as_text(inspection.key_file));
+    if (inspection.attendance) write_attendance(to.initAttendance(), *inspection.attendance);
     if (inspection.machines.empty()) return;
     auto list = to.initMachines(count_of(inspection.machines.size()));
     for (unsigned i = 0; i < list.size(); ++i)

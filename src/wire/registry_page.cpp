@@ -43,6 +43,7 @@ std::size_t words_of_page(const RegistryPage& page) {
 
 void write_page(capn::RegistryPage::Builder to, const RegistryPage& page) {
     to.setMore(page.more);
+    to.setSynced(page.synced);
     to.setChangedAt(page.changed_at);
     if (page.nodes.empty()) return;  // an unset list reads as empty and takes no space
     auto nodes = to.initNodes(count_of(page.nodes.size()));
@@ -98,6 +99,7 @@ std::string text_of(capnp::Text::Reader source, std::size_t longest) {
 RegistryPage FrameReader::registry_page(capn::RegistryPage::Reader source) const {
     RegistryPage page;
     page.more = source.getMore();
+    page.synced = source.getSynced();
     page.changed_at = source.getChangedAt();
     require(source.getNodes().size() <= RegistryPage::most_nodes,
             "too many nodes in a registry page");

@@ -290,6 +290,7 @@ TEST(Fleets, AnOldReplicaWorksAfterBeingAbsentDuringAnUpdate) {
         ASSERT_TRUE(fleet.group(0).await(counters[0]->replica.submit("add")));
         fleet.cluster.run_for(60s);
         EXPECT_EQ(counters[0]->replica.common_version(), 1U);
+        EXPECT_EQ(fleet.group(0).metrics().machines.at(0).common_version, 1U);
 
         counters[2].emplace(fleet.start(2), 1);
         EXPECT_TRUE(fleet.await(

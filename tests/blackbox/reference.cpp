@@ -161,12 +161,12 @@ TEST(Reference, documents_every_option_and_its_default) {
     Options asking = options_of("watch");
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");
-    for (const char* name : {"members", "elections", "polls", "history", "groups"})
+    for (const char* name : {"members", "elections", "polls", "groups"})
         EXPECT_EQ(options_of(name), asking);
     Options status = documented_options("Readiness");
     status.insert(asking.begin(), asking.end());
     EXPECT_EQ(options_of("status"), status);
-    for (const std::string name : {"page", "switchover", "maintenance"}) {
+    for (const std::string name : {"page", "switchover", "maintenance", "history"}) {
         Options all = documented_options("quorate " + name);
         all.insert(asking.begin(), asking.end());
         if (name == "page") all.erase("--json");

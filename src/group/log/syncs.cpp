@@ -9,6 +9,10 @@ void Syncs::ask(RequestId request, Nanos deadline) {
         {request, 0, 0, std::min<Nanos>(deadline, context_.now() + request_timeout)});
 }
 
+void Syncs::ask_for_client(Nanos deadline, std::function<void()> on_synced) {
+    waiting_.push_back({.deadline = deadline, .on_synced = std::move(on_synced)});
+}
+
 void Syncs::ask_for_replicas() {
     const auto is_for_replicas = [](const Waiting& each) {
         return each.request == 0 && each.ticket == 0;
@@ -69,6 +73,7 @@ void Syncs::applied(std::uint64_t index) {
         if (done && each.ticket != 0) synced_ticket_ = each.ticket;
         if (done && each.request != 0)
             context_.outbox.post(RequestDone{each.request, {}, index, {}});
+        if (done && each.on_synced) each.on_synced();
         return done;
     });
 }
@@ -80,6 +85,8 @@ void Syncs::fail_all(ErrorCode code, const std::string& why) {
 
 Nanos Syncs::next_deadline() const {
     if (waiting_.empty()) return base::never;
+    // The loop may take up a client's read after on_turn().
+    if (waiting_.back().on_synced && waiting_.back().round == 0) return context_.now();
     return std::min(ask_again_at_, std::ranges::min(waiting_, {}, &Waiting::deadline).deadline);
 }
 

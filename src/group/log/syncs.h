@@ -33,6 +33,9 @@ public:
     /// Queues a sync request. The request times out at `deadline`, or after request_timeout if that
     /// is earlier.
     void ask(RequestId request, Nanos deadline = base::never);
+    /// Queues a sync for an external client. Calls `on_synced` if it completes before `deadline`,
+    /// and otherwise nothing. `on_synced` must not call this object.
+    void ask_for_client(Nanos deadline, std::function<void()> on_synced);
     /// Queues a sync that has no outcome and only updates is_synced(), unless one is queued
     /// already.
     void ask_for_replicas();
@@ -57,13 +60,14 @@ public:
 
 private:
     struct Waiting {
-        RequestId request = 0;  ///< 0 for ask_for_replicas() and ask_for_backup().
+        RequestId request = 0;  ///< 0 unless the component has made the request.
         /// The number of the first query that was sent after this request arrived; 0 if none has
         /// been sent yet.
         std::uint64_t round = 0;
         std::uint64_t index = 0;  ///< The commit index to wait for; 0 if not yet known.
         Nanos deadline{};
         std::uint64_t ticket = 0;  ///< 0 except for ask_for_backup().
+        std::function<void()> on_synced = {};
     };
 
     void fail(const Waiting& sync, ErrorCode code, const std::string& why);

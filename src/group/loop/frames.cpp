@@ -144,6 +144,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::Hello& m) {
             loop.peers_.describes_itself(from.sender, m.self, m.standing);
             loop.discovery_.greeted(from, m);
+            loop.missing_.compare(from.sender, m.self, m.standing, m.spec);
             if (m.self.role == Role::member) loop.pair_.note_epoch(from.sender, m.standing);
             loop.await_objection(from, m);
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
@@ -158,6 +159,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::HelloReply& m) {
             loop.peers_.describes_itself(from.sender, m.self, m.standing);
             loop.take_hello_reply(from, m);
+            loop.missing_.compare(from.sender, m.self, m.standing, m.spec);
         }
         void operator()(const wire::FoundingProposal& m) {
             if (!loop.joining_.receives_state() && loop.founding_.proposed(from, m))
@@ -247,9 +249,10 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     }
     const GroupSpec& ours = context_.options.spec;
     if (discovery_.gives_way(from.sender, *peer, reply.spec)) {
-        refuse("the group " + context_.options.group +
-               " is already in use with another specification: " +
-               *find_difference(reply.spec, ours) + " as this member requests");
+        refuse(
+            "the group " + context_.options.group +
+            " is already in use with another specification: " + *find_difference(reply.spec, ours) +
+            " as this member requests. Start this member with the group's value");
         return;
     }
     if (context_.is_leaderless()) {

@@ -121,8 +121,13 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               const auto kept = inside_->client_sessions.asked(ask, inside_->driver.applied_term());
               if (kept) client_proxy_.kept(*kept);
           }),
-      inspections_(context_, group_, sender_, proposer_, pair_, diagnostics_.elections(),
-                   poll_recorder_, [this] { return publisher_.status(); }) {
+      inspections_(
+          context_, group_, sender_, proposer_, pair_, diagnostics_.elections(), poll_recorder_,
+          missing_,
+          [this](Nanos deadline, std::function<void()> on_synced) {
+              inside_->syncs.ask_for_client(deadline, std::move(on_synced));
+          },
+          [this] { return publisher_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
     context_.lineage.run = stored.run;
@@ -328,7 +333,7 @@ void GroupLoop::Impl::check_component_data() {
 }
 
 std::string GroupLoop::Impl::what_it_waits_for() {
-    std::string text = waiting_for(context_, group_, peers_, watch_, joining_);
+    std::string text = waiting_for(context_, group_, peers_, watch_, joining_, missing_);
     return text.empty() && !context_.leaving ? leadership_.data().obstacle() : text;
 }
 
@@ -469,6 +474,7 @@ void GroupLoop::Impl::on_heartbeat() {
     links_.on_heartbeat();
     path_watch_.on_heartbeat();
     key_comparison_.on_heartbeat();
+    missing_.on_heartbeat();
     context_.audit.on_heartbeat();
     GroupMetrics& metrics = context_.measurements.values();
     metrics.may_fail = seats_.may_fail();

@@ -204,6 +204,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
 
 /// Records the endpoint and run that the roster lists for `member`.
 void GroupLoop::Impl::meet(const MemberRecord& member) {
+    missing_.met(member);
     // Skip an outdated record: the member has restarted since, and has announced its current
     // endpoint itself.
     if (sender_.has_started_since(member)) return;

@@ -40,6 +40,7 @@
 #include "group/status/diagnostics_collector.h"
 #include "group/status/inspections.h"
 #include "group/status/key_comparison.h"
+#include "group/status/missing_members.h"
 #include "group/status/path_watch.h"
 #include "group/status/status_publisher.h"
 #include "group/status/waiting_for.h"
@@ -285,6 +286,7 @@ private:
     // ---- status and diagnostics ----
     DiagnosticsCollector diagnostics_{context_,          group_, peers_,  sender_, transport_,
                                       failure_detector_, watch_, mailbox_};
+    MissingMembers missing_{context_, group_, peers_, watch_};
     SeatWatch seats_{context_, group_, peers_, failure_detector_, watch_};
     StatusPublisher publisher_{context_, group_,   transport_,
                                watch_,   seats_,   leadership_,

@@ -19,6 +19,12 @@ Refusal refusal_of(const wire::JoinReply& reply) {
     if (reply.reason.find(other_specification) == std::string::npos) return Refusal::other;
     return reply.reason.find("Timing::") != std::string::npos ? Refusal::timing : Refusal::spec;
 }
+
+std::string reason_with_advice(const wire::JoinReply& reply) {
+    const Refusal refusal = refusal_of(reply);
+    const bool differs = refusal == Refusal::spec || refusal == Refusal::timing;
+    return differs ? reply.reason + ". Start this member with the group's value" : reply.reason;
+}
 }  // namespace
 
 bool Joining::decides(const Peer& peer) const {
@@ -224,7 +230,7 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
                     context_.now() < target_->began_at + context_.timing().election_min)
                     break;
             }
-            if (!waits_after(reply)) return reply.reason;
+            if (!waits_after(reply)) return reason_with_advice(reply);
             target_->since = context_.now();
             break;
     }

@@ -94,7 +94,7 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question,
     // Ignore a retry of a request that is still queued.
     if (!nonces_.insert(question.nonce).second) return;
     const std::size_t bytes = bytes_of(question);
-    if (waiting_.size() >= share_of(origin, most_questions) ||
+    if (waiting_.size() + syncing_.size() >= share_of(origin, most_questions) ||
         waiting_bytes_ + bytes > share_of(origin, most_question_bytes)) {
         context_.measurements.rate_limited();
         nonces_.erase(question.nonce);
@@ -105,19 +105,29 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question,
     on_turn();
 }
 
+Nanos Inspections::next_deadline() const {
+    Nanos next = waiting_.empty() ? base::never : free_at_;
+    for (const auto& [nonce, each] : syncing_) next = std::min(next, each.sync_until);
+    return next;
+}
+
 void Inspections::on_turn() {
+    for (auto next = syncing_.begin(); next != syncing_.end();) {
+        const auto each = next++;
+        if (each->second.sync_until <= context_.now()) requeue(each->first, {});
+    }
     free_at_ = std::max(free_at_, context_.now() - at_once);
     while (!waiting_.empty() && free_at_ <= context_.now()) {
-        const Waiting next = std::move(waiting_.front());
+        Waiting next = std::move(waiting_.front());
         waiting_.pop_front();
         waiting_bytes_ -= next.bytes;
         nonces_.erase(next.question.nonce);
         free_at_ += share * (per_answer + next.bytes / 1024 * per_kilobyte);
-        take_up(next);
+        take_up(std::move(next));
     }
 }
 
-void Inspections::take_up(const Waiting& next) {
+void Inspections::take_up(Waiting next) {
     const wire::Inspect& question = next.question;
     const auto respond = [&](decltype(wire::Inspection::answer) response) {
         answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
@@ -141,13 +151,7 @@ void Inspections::take_up(const Waiting& next) {
             return respond(std::move(polls));
         }
         case wire::Inspect::Subject::registry:
-            if (const auto why = check_registry_available())
-                return respond(RequestDone{0, why, 0, {}});
-            if (const auto view = views_.find({next.from.sender, question.view});
-                view != views_.end() && view->second.nonce == question.nonce &&
-                sender_.is_held_up(question.reply_to))
-                return;  // The response to this repeated request is still on its way.
-            return respond(read(next.from.sender, question, next.origin));
+            return take_up_read(std::move(next));
         case wire::Inspect::Subject::change:
             return change(next.from, question, next.origin);
         case wire::Inspect::Subject::continue_alone:
@@ -174,6 +178,51 @@ std::optional<Error> Inspections::check_access(wire::Inspect::Subject subject,
                      "or use the ZooKeeper client port if it has one"};
 }
 
+void Inspections::take_up_read(Waiting next) {
+    const wire::Inspect& question = next.question;
+    const auto respond = [&](decltype(wire::Inspection::answer) response) {
+        answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
+               next.origin);
+    };
+    if (const auto why = check_registry_available()) return respond(RequestDone{0, why, 0, {}});
+    if (const auto view = views_.find({next.from.sender, question.view}); view != views_.end()) {
+        // The response to a repeated request may still be on its way.
+        if (view->second.nonce == question.nonce && sender_.is_held_up(question.reply_to)) return;
+    } else if (question.sync_within_ms != 0 && next.synced_in != group_.incarnation()) {
+        if (context_.now() < next.sync_until) return await_sync(std::move(next));
+        const std::string why = proposer_.check_can_commit()
+                                    ? " has no leader with a quorum"
+                                    : " has not caught up with a leader in time";
+        return respond(RequestDone{
+            0,
+            Error{ErrorCode::no_quorum,
+                  "the member " + context_.options.name + why + ": retry, or query another member"},
+            0,
+            {}});
+    }
+    respond(read(next.from.sender, question, next.origin));
+}
+
+/// A member without a leader waits too, so that a read outlasts an election.
+void Inspections::await_sync(Waiting next) {
+    const std::uint64_t nonce = next.question.nonce;
+    const Nanos wait =
+        std::min<Nanos>(std::chrono::milliseconds(next.question.sync_within_ms), request_timeout);
+    next.sync_until = std::min(next.sync_until, context_.now() + wait);
+    sync_(next.sync_until, [this, nonce] { requeue(nonce, group_.incarnation()); });
+    waiting_bytes_ += next.bytes;
+    nonces_.insert(nonce);
+    syncing_.emplace(nonce, std::move(next));
+}
+
+/// Ends a read's wait for its sync. `synced_in` is empty after a timeout.
+void Inspections::requeue(std::uint64_t nonce, IncarnationId synced_in) {
+    const auto found = syncing_.extract(nonce);
+    if (found.empty()) return;
+    found.mapped().synced_in = synced_in;
+    waiting_.push_back(std::move(found.mapped()));
+}
+
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                          decltype(wire::Inspection::answer) answer, const Origin& origin) {
     wire::Inspection response{nonce, context_.options.name, std::move(answer)};
@@ -184,6 +233,7 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
         };
         if (group_.machine) describe_machines(*group_.machine, response.machines, is_connected);
         const GroupMetrics& metrics = context_.measurements.values();
+        response.attendance = missing_.attendance();
         response.paths = metrics.paths;
         response.transfers = metrics.transfers;
         response.datagram_problem = metrics.datagram_problem;
@@ -222,14 +272,17 @@ std::optional<Error> Inspections::check_registry_available() const {
 wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& question,
                                      const Origin& origin) {
     wire::RegistryPage page;
-    page.changed_at = group_.machine->registry_changed_at();
+    page.synced = question.sync_within_ms != 0;
     // A client that starts a new read has abandoned its earlier reads.
     std::erase_if(views_, [&](const auto& view) {
         return view.first.first == asker && view.first.second != question.view;
     });
     const auto known = views_.find({asker, question.view});
     const bool has_view = known != views_.end() || views_.size() < share_of(origin, max_askers);
-    View view = known != views_.end() ? known->second : View{group_.machine->registry().tree()};
+    View view = known != views_.end() ? known->second
+                                      : View{group_.machine->registry().tree(),
+                                             group_.machine->registry_changed_at()};
+    page.changed_at = view.changed_at;
     const base::SendWindow::Limits limits{base::transfer_delay(context_.timing().election_min),
                                           page_bytes, page_bytes};
     if (std::exchange(view.nonce, question.nonce) != question.nonce)

@@ -1,7 +1,7 @@
 // Serves Inspect requests from clients outside the group, such as `quorate status`, from this
 // member's local state. Requests are served in arrival order, and rate-limited so that they take a
 // bounded share of the loop's time. A request can also change the registry; this member then
-// proposes the change as its own.
+// proposes the change as its own. A linearizable read of the registry first waits for a sync.
 //
 // Used only by the loop's thread.
 #pragma once
@@ -17,15 +17,19 @@
 #include "group/log/proposer.h"
 #include "group/membership/pair.h"
 #include "group/status/election_recorder.h"
+#include "group/status/missing_members.h"
 #include "group/voting/recent_polls.h"
 
 namespace quorate::group {
 
 class Inspections {
 public:
+    /// Calls Syncs::ask_for_client(). It is used only while this member is in an incarnation.
+    using Sync = std::function<void(Nanos deadline, std::function<void()> on_synced)>;
+
     Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
                 Pair& pair, const ElectionRecorder& elections, const RecentPolls& polls,
-                std::function<GroupStatus()> status)
+                const MissingMembers& missing, Sync sync, std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
           sender_(sender),
@@ -33,6 +37,8 @@ public:
           pair_(pair),
           elections_(elections),
           polls_(polls),
+          missing_(missing),
+          sync_(std::move(sync)),
           status_(std::move(status)) {}
 
     void asked(const wire::Header& from, const wire::Inspect& question, Origin origin = {});
@@ -40,9 +46,9 @@ public:
     void exempt_own_host() { exempts_own_host_ = true; }
     /// Serves as many queued requests as the rate limit allows.
     void on_turn();
-    /// Returns the time at which the next queued request may be served, or base::never if the queue
-    /// is empty.
-    Nanos next_deadline() const { return waiting_.empty() ? base::never : free_at_; }
+    /// Returns the time at which the next queued request may be served or a read times out, or
+    /// base::never if there is no request.
+    Nanos next_deadline() const;
     /// Sends the result of a registry change to the client that requested it. `visit` is the nonce
     /// of the request.
     void changed(std::uint64_t visit, RequestDone done);
@@ -65,6 +71,7 @@ private:
     /// too many views exist, a new read gets none, and each of its pages uses the current tree.
     struct View {
         registry::Tree tree;
+        std::uint64_t changed_at = 0;  ///< the number of the last change in `tree`
         Nanos used_at{};
         /// Sizes the pages. A request for the next page acknowledges the previous one.
         base::SendWindow window = {};
@@ -76,9 +83,15 @@ private:
         wire::Inspect question;
         std::size_t bytes = 0;
         Origin origin = {};
+        /// For a linearizable read: when its wait for a sync ends, or base::never before that wait.
+        Nanos sync_until = base::never;
+        IncarnationId synced_in = {};  ///< the incarnation in which its sync has completed
     };
 
-    void take_up(const Waiting& next);
+    void take_up(Waiting next);
+    void take_up_read(Waiting next);
+    void await_sync(Waiting next);
+    void requeue(std::uint64_t nonce, IncarnationId synced_in);
     std::optional<Error> check_access(wire::Inspect::Subject subject, const Origin& origin) const;
     std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
@@ -96,11 +109,15 @@ private:
     Pair& pair_;
     const ElectionRecorder& elections_;
     const RecentPolls& polls_;
+    const MissingMembers& missing_;
+    const Sync sync_;
     std::function<GroupStatus()> status_;
     bool exempts_own_host_ = false;
     std::deque<Waiting> waiting_;
+    std::map<std::uint64_t, Waiting> syncing_;  ///< The reads that wait for a sync, by nonce.
+    // These two cover the requests in `waiting_` and `syncing_`.
     std::size_t waiting_bytes_ = 0;
-    std::set<std::uint64_t> nonces_;  ///< The nonces of the requests in waiting_.
+    std::set<std::uint64_t> nonces_;
     /// The time at which the rate limit allows the next response.
     Nanos free_at_ = base::long_ago;
     std::map<std::string, Nanos> askers_;

@@ -8,23 +8,23 @@ namespace quorate::group {
 
 namespace {
 
-std::string waiting_outside(const Context& context, const Peers& peers, const Joining& joining) {
+std::string waiting_outside(const Context& context, const Peers& peers, const Joining& joining,
+                            const std::string& conflict) {
     if (joining.receives_state()) {
         return "for the group's state, of which " + std::to_string(joining.received_bytes()) +
                " bytes have arrived";
     }
     if (joining.is_under_way()) return "for the leader to admit this member and send the state";
-    if (!may_found(context)) return "for a group with a quorum: start its members";
+    if (!may_found(context)) {
+        return "for a group with a quorum" +
+               (conflict.empty() ? ": start its members" : ". " + conflict);
+    }
     const GroupSpec& spec = context.options.spec;
     const std::size_t present = visible_outsiders(context, peers).size() + 1;
     if (present >= spec.founders()) return "for the members that are present to found the group";
-    const bool specs_differ = std::ranges::any_of(peers.all(), [&](const auto& each) {
-        return answers(context, peers, each.second) && !each.second.same_spec;
-    });
     return "for more members: founding the group needs " + std::to_string(spec.founders()) +
            ", and this member sees " + std::to_string(present) + ". " +
-           (specs_differ ? "A peer has another specification: compare the members' options"
-                         : "Start the others, or check the seeds and the beacon");
+           (conflict.empty() ? "Start the others, or check the seeds and the beacon" : conflict);
 }
 
 /// Returns whether a peer of this incarnation that was heard recently has reported a leader.
@@ -41,10 +41,11 @@ bool is_led_elsewhere(const Context& context, const GroupState& group, const Pee
 }  // namespace
 
 std::string waiting_for(const Context& context, const GroupState& group, const Peers& peers,
-                        const QuorumWatch& watch, const Joining& joining) {
+                        const QuorumWatch& watch, const Joining& joining,
+                        const MissingMembers& missing) {
     if (!context.join_problem.empty()) return context.join_problem;
     if (context.is_leaderless() || context.leaving) return {};
-    if (!group.raft) return waiting_outside(context, peers, joining);
+    if (!group.raft) return waiting_outside(context, peers, joining, missing.spec_conflict());
     if (group.leader() && watch.has_confirmed_quorum())
         return context.joined ? "" : "for the leader's log, to complete this member's join";
     if (!context.silent_peer.empty()) {
@@ -56,6 +57,11 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
         return "for the leader, which other members report: check the network to it";
     if (!context.other_leader.empty())
         return "for a leader of its own, beside another group with this name";
+    if (const std::string conflict = missing.spec_conflict(); !conflict.empty()) {
+        return (watch.has_confirmed_quorum() ? "for an election. "
+                                             : "for a quorum of the voters. ") +
+               conflict + ". Start or reconnect any other missing member";
+    }
     if (watch.has_confirmed_quorum()) {
         return "for an election. If it does not end, start the missing members, and check the "
                "disks and that the timing suits the network";

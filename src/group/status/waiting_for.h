@@ -5,6 +5,7 @@
 
 #include "group/membership/joining.h"
 #include "group/membership/quorum_watch.h"
+#include "group/status/missing_members.h"
 
 namespace quorate::group {
 
@@ -13,6 +14,7 @@ namespace quorate::group {
 ///
 /// The text mentions `quorate recover` only if nothing suggests that the group still works.
 std::string waiting_for(const Context& context, const GroupState& group, const Peers& peers,
-                        const QuorumWatch& watch, const Joining& joining);
+                        const QuorumWatch& watch, const Joining& joining,
+                        const MissingMembers& missing);
 
 }  // namespace quorate::group

@@ -33,8 +33,9 @@ struct Linked : AmongOthers {
     Proposer proposer{context, known, watch};
     RecentPolls polls{context, known};
     Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
-    Inspections inspections{context, known,     post,  proposer,
-                            pair,    elections, polls, [] { return GroupStatus(); }};
+    MissingMembers missing{context, known, peers, watch};
+    Inspections inspections{context,   known, post,    proposer, pair,
+                            elections, polls, missing, {},       [] { return GroupStatus(); }};
     Links links{context,  known,   peers,      post, transport, introductions.hellos(),
                 messages, joining, inspections};
 };

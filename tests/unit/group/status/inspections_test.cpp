@@ -44,11 +44,17 @@ struct Asked : AmongOthers {
     Proposer proposer{context, known, watch};
     RecentPolls recorder{context, known};
     Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
-    Inspections inspections{context, known, post, proposer, pair, elections, recorder, [] {
-                                GroupStatus status;
-                                status.term = 7;
-                                return status;
-                            }};
+    MissingMembers missing{context, known, peers, watch};
+    std::vector<std::function<void()>> syncs;
+    Inspections::Sync sync = [this](Nanos, std::function<void()> on_synced) {
+        syncs.push_back(std::move(on_synced));
+    };
+    Inspections inspections{
+        context, known, post, proposer, pair, elections, recorder, missing, sync, [] {
+            GroupStatus status;
+            status.term = 7;
+            return status;
+        }};
 };
 
 TEST(Inspections, EchoTheNonceOfTheRequest) {
@@ -111,6 +117,33 @@ TEST(Inspections, ReadAllRegistryPagesFromOneSnapshot) {
     const auto rest = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
     EXPECT_FALSE(rest.more);
     EXPECT_EQ(first.nodes.size() + rest.nodes.size(), 1501u) << "what came meanwhile isn't in it";
+}
+
+TEST(Inspections, AnswerALinearizableReadOnlyAfterItsSync) {
+    Asked here;
+    const wire::Inspect question{.subject = Subject::registry,
+                                 .nonce = 4,
+                                 .reply_to = {},
+                                 .path = "/a",
+                                 .sync_within_ms = 900};
+    EXPECT_TRUE(here.ask(question).empty());
+    EXPECT_TRUE(here.ask(question).empty());
+    ASSERT_EQ(here.syncs.size(), 1U) << "a repeated request shares the sync";
+    here.make("/a");
+    here.syncs[0]();
+    here.inspections.on_turn();
+    const auto page = std::get<wire::RegistryPage>(here.sent<wire::Inspection>().at(0).body.answer);
+    EXPECT_TRUE(page.synced);
+    EXPECT_EQ(page.nodes.size(), 1U);
+
+    here.pass(10ms);
+    EXPECT_TRUE(here.ask(question).empty());
+    EXPECT_EQ(here.inspections.next_deadline(), here.context.now() + 900ms);
+    here.pass(900ms);
+    here.inspections.on_turn();
+    const auto failed = std::get<RequestDone>(here.sent<wire::Inspection>().at(0).body.answer);
+    EXPECT_EQ(failed.error.value().code, ErrorCode::no_quorum);
+    EXPECT_EQ(here.inspections.next_deadline(), base::never);
 }
 
 TEST(Inspections, BeginWithASmallPageIfTheClientAllowsIt) {

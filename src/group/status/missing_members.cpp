@@ -1,0 +1,136 @@
+#include "group/status/missing_members.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+
+#include "group/membership/discovery_rules.h"
+#include "group/reconfiguration/retiming_tracker.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// How many names are remembered beyond the group's size.
+constexpr std::size_t spare_names = 16;
+/// A refused member exits at once, so a complete group still reports it for this long.
+constexpr Nanos refusal_shown_for = std::chrono::minutes(1);
+
+}  // namespace
+
+GroupSpec MissingMembers::required_spec() const {
+    GroupSpec spec = context_.options.spec;
+    if (group_.machine) spec.size = group_.machine->coming_size();
+    return spec;
+}
+
+MissingMembers::Known& MissingMembers::remember(const std::string& name,
+                                                const std::string& endpoint) {
+    if (!known_.contains(name)) {
+        // A default name may contain the process id, so a member can return under another one.
+        std::erase_if(known_, [&](const auto& each) { return each.second.endpoint == endpoint; });
+        const auto seen_at = [](const auto& each) { return each.second.seen_at; };
+        while (known_.size() >= context_.options.spec.size + spare_names)
+            known_.erase(std::ranges::min_element(known_, {}, seen_at));
+    }
+    Known& known = known_[name];
+    known.endpoint = endpoint;
+    known.seen_at = context_.now();
+    return known;
+}
+
+void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
+                             const wire::Standing& standing, const GroupSpec& spec) {
+    if (peer.role == Role::observer || context_.is_leaderless()) return;
+    GroupSpec theirs = spec_once_retimed(context_, spec, peer, standing);
+    const GroupSpec ours = required_spec();
+    // An observer adopts these two.
+    if (context_.options.adopts_size && !group_.machine) theirs.size = ours.size;
+    if (context_.options.member.role == Role::observer) theirs.durable = ours.durable;
+    // A member of this incarnation learns of each change from the log.
+    const bool is_admitted =
+        group_.machine && (group_.has(id) || standing.incarnation == group_.incarnation());
+    const auto difference =
+        is_admitted || theirs == ours ? std::nullopt : find_difference(theirs, ours);
+    if (!difference) {
+        if (const auto known = known_.find(peer.name); known != known_.end())
+            known->second.conflict.clear();
+        return;
+    }
+    // A member that has been in the group has the agreed value, also after a reset.
+    const bool was_inside = group_.was_inside;
+    const bool peer_was_inside = standing.uptime_ms == 0;
+    Known& known = remember(peer.name, peer.endpoint);
+    known.required = ours;
+    known.conflict = "its " + *difference + " as on this member: " +
+                     (was_inside == peer_was_inside
+                          ? "give all members the same value, and restart those that differ"
+                      : was_inside ? "restart it with this member's value"
+                                   : "restart this member with that value");
+}
+
+void MissingMembers::met(const MemberRecord& member) {
+    if (member.role != Role::observer) remember(member.name, member.endpoint).conflict.clear();
+}
+
+void MissingMembers::on_heartbeat() {
+    const GroupSpec required = required_spec();
+    for (auto& [name, known] : known_) {
+        if (known.required != required) known.conflict.clear();
+    }
+    if (!group_.machine) return;
+    std::size_t alive = 0;
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.role == Role::observer || !watch_.is_alive(member.id)) continue;
+        ++alive;
+        // The roster may list the refused peer's previous process until it is evicted.
+        const auto known = known_.find(member.name);
+        if (known == known_.end() || known->second.conflict.empty() ||
+            known->second.seen_at + 2 * context_.timing().peer_timeout < context_.now())
+            met(member);
+    }
+    if (alive < context_.options.spec.size) return;
+    std::erase_if(known_, [&](const auto& each) {
+        const Known& known = each.second;
+        return known.seen_at + (known.conflict.empty() ? Nanos{} : refusal_shown_for) <
+               context_.now();
+    });
+}
+
+wire::Attendance MissingMembers::attendance() const {
+    if (context_.is_leaderless()) return {};
+    std::multiset<std::string_view> present;
+    std::map<std::string_view, wire::Absentee> absent;
+    if (context_.options.member.role != Role::observer) present.insert(context_.options.name);
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.role == Role::observer || member.id == context_.self) continue;
+        if (watch_.is_alive(member.id)) {
+            present.insert(member.name);
+        } else {
+            absent[member.name] = {member.name, member.endpoint};
+        }
+    }
+    for (const auto& [id, peer] : peers_.all()) {
+        if (!group_.machine && peer.intro.role != Role::observer && peer.same_spec &&
+            answers(context_, peers_, peer))
+            present.insert(peer.intro.name);
+    }
+    const std::size_t size = context_.options.spec.size;
+    wire::Attendance result{static_cast<std::uint32_t>(size - std::min(size, present.size()))};
+    for (const auto& [name, known] : known_) absent[name] = {name, known.endpoint, known.conflict};
+    for (const auto& [name, each] : absent) {
+        if (!each.problem.empty() || (result.missing > 0 && !present.contains(name)))
+            result.known.push_back(each);
+    }
+    return result;
+}
+
+std::string MissingMembers::spec_conflict() const {
+    const auto found = std::ranges::find_if(
+        known_, [](const auto& each) { return !each.second.conflict.empty(); });
+    if (found == known_.end()) return {};
+    return found->first + " at " + found->second.endpoint +
+           " has another specification: " + found->second.conflict;
+}
+
+}  // namespace quorate::group

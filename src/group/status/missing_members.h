@@ -1,0 +1,51 @@
+// Remembers the members that have left the group, and the peers that it refuses for their spec, so
+// that a status can name them. The group itself stores only its size and its present members.
+//
+// Used only by the loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+#include "group/membership/quorum_watch.h"
+
+namespace quorate::group {
+
+class MissingMembers {
+public:
+    MissingMembers(const Context& context, const GroupState& group, const Peers& peers,
+                   const QuorumWatch& watch)
+        : context_(context), group_(group), peers_(peers), watch_(watch) {}
+
+    /// Compares the spec in a Hello or HelloReply of the peer `id` with this member's.
+    void compare(MemberId id, const wire::Introduction& peer, const wire::Standing& standing,
+                 const GroupSpec& spec);
+    /// Records a member that has entered the roster.
+    void met(const MemberRecord& member);
+    /// Refreshes the records of the live members, and forgets those that have been replaced.
+    void on_heartbeat();
+
+    wire::Attendance attendance() const;
+    /// Returns a sentence about one peer with another spec, or an empty string.
+    std::string spec_conflict() const;
+
+private:
+    struct Known {
+        std::string endpoint;
+        Nanos seen_at{};
+        std::string conflict = {};  ///< how its spec differs, and the next step; or empty
+        GroupSpec required = {};    ///< required_spec() when `conflict` was found
+    };
+
+    GroupSpec required_spec() const;
+    Known& remember(const std::string& name, const std::string& endpoint);
+
+    const Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const QuorumWatch& watch_;
+    std::map<std::string, Known> known_;  ///< By name, which outlasts a restart. Has no observers.
+};
+
+}  // namespace quorate::group
