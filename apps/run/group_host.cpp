@@ -1,17 +1,24 @@
 #include "apps/run/group_host.h"
 
 #include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "apps/common/descriptor.h"
+#include "support/threaded_file.h"
 
 namespace quorate::apps {
 
-GroupHost::GroupHost(Group& group) : group_(group) {
+GroupHost::GroupHost(Group& group, std::function<void(const std::string&)> warn)
+    : group_(group), warn_(std::move(warn)) {
     (void)group_.subscribe(std::string(standby::ending_topic));
 }
 
 std::optional<standby::Host::StoredNode> GroupHost::find(const char* path) {
     found_ = group_.registry().find(path);
     if (!found_) return std::nullopt;
-    return StoredNode{found_.data(), found_.version(), found_.created_at(), found_.changed_at()};
+    return StoredNode{found_.data(), found_.version(), found_.created_at(), found_.changed_at(),
+                      found_.changed_ms()};
 }
 
 void GroupHost::store(const char* path, std::string data, std::optional<std::uint32_t> version) {
@@ -30,6 +37,15 @@ bool GroupHost::set_property(const char* name, std::string value) {
 
 std::int64_t GroupHost::wall_clock_ms() {
     return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+std::unique_ptr<support::AsyncFile> open_orders_file(const std::string& group,
+                                                     const std::string& data_dir) {
+    const std::string directory = support::state_directory(data_dir);
+    if (directory.empty()) return nullptr;
+    return std::make_unique<support::ThreadedFile<std::thread, Descriptor>>(
+        directory, standby::orders_file_name(group),
+        [](std::function<void()> body) { return std::thread(std::move(body)); });
 }
 
 bool pass_event(const Event& event, standby::SharedState& shared) {

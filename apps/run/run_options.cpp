@@ -219,7 +219,7 @@ Manual run_manual() {
               "  QUORATE_REDUNDANCY             good, degraded, or down (no program is active)\n"
               "  QUORATE_PROBLEM                a description, such as \"no standby is ready\"\n"},
              {"The environment of --fence",
-              "  QUORATE_PEER                   the --name of the member to switch off\n"},
+              "  QUORATE_PEER                   the name of the member to switch off\n"},
              {"Examples",
               "  # Run a program in a group of one member. Ctrl-C stops it.\n"
               "  quorate run --group solo.A --size 1 -- sleep 3600\n"

@@ -26,6 +26,7 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
     : plan_(options.program),
       stop_within_(options.stop_within),
       once_(options.once),
+      has_default_name_(options.member.name.empty()),
       timing_(options.member.groups.front().spec.timing),
       signals_(signals),
       output_(options.member.json ? Style::json : Style::readable,
@@ -43,8 +44,9 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 
 std::optional<Error> RunSession::join() {
     if (auto problem = groups_.join_all()) return problem;
-    host_.emplace(session().group());
-    succession_.emplace(shared_.emplace(*host_, session().group().spec()));
+    orders_file_ = open_orders_file(plan_.group, session().options().member.data_dir);
+    host_.emplace(session().group(), [this](const std::string& text) { output_.complain(text); });
+    succession_.emplace(shared_.emplace(*host_, session().group().spec(), orders_file_.get()));
     return std::nullopt;
 }
 
@@ -458,7 +460,10 @@ void RunSession::report_status(Duration now, const GroupStatus& status) {
                         : is_activating_       ? Phase::activating
                         : cleans_up            ? Phase::cleaning_up
                                                : waiting;
-    auto changed = reporter_.update(now, candidacy_.status(now, phase), status, *host_);
+    standby::ProgramStatus program = candidacy_.status(now, phase);
+    program.has_temporary_name = has_default_name_ && standby::has_process_id(shared_->name());
+    program.storage = shared_->storage();
+    auto changed = reporter_.update(now, program, status, *host_);
     if (!changed || exits_) return;
     Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};
     if (!changed->problem.empty()) line["problem"] = changed->problem;

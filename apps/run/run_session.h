@@ -78,6 +78,7 @@ private:
     ProgramPlan plan_;
     const std::optional<Duration> stop_within_;  ///< --stop-within as given by the user
     const bool once_;
+    const bool has_default_name_;
     Timing timing_;  ///< the timing that `plan_` was computed for
     const int signals_;
     /// Declared before `groups_`, so that it is constructed before the member opens any socket.
@@ -89,9 +90,10 @@ private:
     Candidacy candidacy_;
     Reporter reporter_;
     Fence fence_{plan_, output_};
-    std::optional<GroupHost> host_;                  ///< set by join()
-    std::optional<standby::SharedState> shared_;     ///< set by join()
-    std::optional<standby::Succession> succession_;  ///< set by join()
+    std::unique_ptr<support::AsyncFile> orders_file_;  ///< null without a directory
+    std::optional<GroupHost> host_;                    ///< set by join()
+    std::optional<standby::SharedState> shared_;       ///< set by join()
+    std::optional<standby::Succession> succession_;    ///< set by join()
 
     GuardChannel monitor_;  ///< closed while there is no monitor process
     Duration next_monitor_at_{};

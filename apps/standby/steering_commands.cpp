@@ -6,6 +6,7 @@
 
 #include "apps/common/encoding.h"
 #include "apps/query/query_runner.h"
+#include "apps/standby/order_lifetime.h"
 #include "standby/control.h"
 #include "standby/json.h"
 
@@ -23,6 +24,8 @@ constexpr int most_attempts = 20;
 /// A program that fails at its start is `active` for a moment, so a switch-over succeeds only after
 /// the program has stayed active this long.
 constexpr Duration confirmation_time = std::chrono::seconds(1);
+/// How long `maintenance` waits for the members' disks, once the order is in effect.
+constexpr Duration longest_storing = std::chrono::seconds(5);
 
 /// Thrown if the group's state does not allow the command, or the command did not take effect.
 struct Refusal {
@@ -53,12 +56,14 @@ public:
                           " cannot accept an order: start or reconnect the other members"};
         }
         // A witness has no registry. A search that starts from it finds a member that has one.
-        if (options.inspector.endpoint.empty() || status_.state != State::witness) return;
-        InspectorOptions others = options.inspector;
-        others.seeds = {std::exchange(others.endpoint, "")};
-        others.beacon.clear();
-        others.group = group_;
-        inspector_ = or_raise(Inspector::open(others));
+        if (!options.inspector.endpoint.empty() && status_.state == State::witness) {
+            InspectorOptions others = options.inspector;
+            others.seeds = {std::exchange(others.endpoint, "")};
+            others.beacon.clear();
+            others.group = group_;
+            inspector_ = or_raise(Inspector::open(others));
+        }
+        refresh_status();
     }
 
     void switch_over();
@@ -68,14 +73,16 @@ private:
     struct Stored {
         Control control;
         std::optional<std::uint32_t> version;
+        std::int64_t changed_ms = 0;
     };
-    Stored read_control() {
-        const InspectedRegistry read = or_raise(inspector_->registry(standby::control_path));
-        if (read.nodes.empty()) return {};
-        return {standby::decode_control(read.nodes.front().data), read.nodes.front().version};
+    Stored read_control();
+    /// Reads a status that is no older than this call. The linearizable read ensures that.
+    void refresh_status() {
+        read_control();
+        status_ = or_raise(inspector_->status()).status;
     }
-    void change_control(const std::function<void(Control&)>& change);
-    bool await(const std::function<bool()>& condition);
+    void change_control(const std::function<void(Control&, std::int64_t stamp)>& change);
+    bool await(Duration limit, const std::function<bool()>& condition);
 
     /// Returns the newest member called `name` that follows orders, or else the newest of that
     /// name, or null. After a restart, the roster may still hold the previous one.
@@ -111,7 +118,9 @@ private:
     std::string describe(const std::string& name) const;
     std::string describe_all() const;
     std::string choose_target(const Control& control) const;
-    void print(const std::string& name, const std::string& text) const;
+    void check_maintenance(const std::string& name, bool on);
+    void print(const std::string& name, const std::string& text,
+               const Json& more = Json::object()) const;
 
     const InspectCommandOptions& options_;
     std::unique_ptr<Inspector> inspector_;
@@ -120,13 +129,30 @@ private:
     GroupStatus status_;
 };
 
+Steering::Stored Steering::read_control() {
+    const auto read = inspector_->registry(standby::control_path);
+    if (!read) {
+        // An order must not rest on an outdated copy, so omit the advice to accept one.
+        Error error = read.error();
+        error.message = error.message.substr(0, error.message.find(". To accept a copy"));
+        throw Error(std::move(error));
+    }
+    if (read->nodes.empty()) return {};
+    const InspectedNode& node = read->nodes.front();
+    return {standby::decode_control(node.data), node.version, node.changed_ms};
+}
+
 /// Applies `change` by compare-and-set. `change` must be idempotent, because a write with an
-/// unknown outcome is repeated.
-void Steering::change_control(const std::function<void(Control&)>& change) {
+/// unknown outcome is repeated. Its `stamp` exceeds that of every order that the group knows, even
+/// if this host's clock is behind.
+void Steering::change_control(const std::function<void(Control&, std::int64_t stamp)>& change) {
     const auto deadline = Clock::now() + options_.wait;
     for (int attempt = 1;; ++attempt) {
         Stored stored = read_control();
-        change(stored.control);
+        const std::int64_t now_ms =
+            std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+        change(stored.control,
+               std::max({now_ms, stored.control.latest_stamp() + 1, stored.changed_ms + 1}));
         const RequestDone done = or_raise(inspector_->change(standby::compare_and_set(
             standby::control_path, encode(stored.control), stored.version)));
         if (done.ok()) return;
@@ -137,14 +163,17 @@ void Steering::change_control(const std::function<void(Control&)>& change) {
     }
 }
 
-/// Polls the group until `condition` is true. Returns false after --wait-ms. Tolerates a member
+/// Polls the group until `condition` is true. Returns false after `limit`. Tolerates a member
 /// that does not respond, because a switch-over may be part of a restart.
-bool Steering::await(const std::function<bool()>& condition) {
-    const auto deadline = Clock::now() + options_.wait;
+bool Steering::await(Duration limit, const std::function<bool()>& condition) {
+    const auto deadline = Clock::now() + limit;
     do {
         try {
             status_ = or_raise(inspector_->status()).status;
-            if (condition()) return true;
+            if (condition()) {
+                refresh_status();
+                if (condition()) return true;
+            }
         } catch (const Error&) {
             if (Clock::now() >= deadline) throw;
         }
@@ -212,7 +241,7 @@ std::string Steering::choose_target(const Control& control) const {
 void Steering::switch_over() {
     const std::string target = choose_target(read_control().control);
     const std::uint64_t restarts = program_of(target)->restarts;
-    change_control([&](Control& control) {
+    change_control([&](Control& control, std::int64_t /*stamp*/) {
         control.chosen = target;
         control.keys[target] = key_file_;
     });
@@ -224,7 +253,7 @@ void Steering::switch_over() {
                program->state == ProgramState::failed ||
                program->state == ProgramState::maintenance;
     };
-    const bool ended = await([&] {
+    const bool ended = await(options_.wait, [&] {
         if (has_failed()) return true;
         if (stays_active(target)) {
             if (!active_since) active_since = Clock::now();
@@ -236,7 +265,7 @@ void Steering::switch_over() {
     });
     if (!has_failed() && stays_active(target)) return print(target, target + " is active");
     if (!is_withdrawn) {
-        change_control([&](Control& control) {
+        change_control([&](Control& control, std::int64_t /*stamp*/) {
             if (control.chosen == target) control.chosen.clear();
         });
     }
@@ -245,39 +274,61 @@ void Steering::switch_over() {
                   describe_all()};
 }
 
-void Steering::set_maintenance(const std::string& name, bool on) {
-    const bool is_absent = find(name) == nullptr;
-    const bool is_known = read_control().control.maintenance.contains(name);
-    if (is_absent && on && !is_known && !options_.absent) {
+void Steering::check_maintenance(const std::string& name, bool on) {
+    const Control control = read_control().control;
+    const bool is_known = control.maintenance.contains(name);
+    if (find(name) == nullptr) {
+        if (is_known || options_.absent || (!on && control.stamps.contains(name))) return;
         throw Refusal{group_ + " has no member named " + quoted(name) +
                       " (add --absent if it is switched off): " + describe_all()};
     }
-    if (!is_known && !(is_absent && on)) require_program(name);
+    if (!is_known || (on && is_ambiguous(name))) require_program(name);
+    if (const auto program = program_of(name); on && program && program->has_temporary_name) {
+        throw Refusal{"the name " + quoted(name) +
+                      " contains a process id, so a restart would end the maintenance: restart "
+                      "that member with --name, or with a fixed port in --listen"};
+    }
+}
+
+void Steering::set_maintenance(const std::string& name, bool on) {
+    check_maintenance(name, on);
     // Check before the order, because no member is ready or active during a hand-over.
     const bool has_other = std::ranges::any_of(status_.members, [&](const MemberInfo& member) {
         return member.name != name &&
                (is(member.name, ProgramState::ready) || stays_active(member.name));
     });
-    change_control([&](Control& control) {
-        on ? void(control.maintenance.insert(name)) : void(control.maintenance.erase(name));
-        if (on) control.keys[name] = key_file_;
+    MaintenanceOrder order{name, on};
+    change_control([&](Control& control, std::int64_t stamp) {
+        control.set_maintenance(name, on, stamp, key_file_);
+        order.stamp = control.stamp_of(name);
     });
-    // A member that is absent applies the order when it returns.
-    const bool applied = await([&] {
-        return status_.quorum && (!program_of(name) || is(name, ProgramState::maintenance) == on);
+    // A member that is absent applies the order when it returns. A silent one may act until then,
+    // or until its lease has expired, so `on` waits for its eviction.
+    const bool applied = await(options_.wait, [&] {
+        return status_.quorum && (!program_of(name) || (!on && !find(name)->alive) ||
+                                  is(name, ProgramState::maintenance) == on);
     });
     if (!applied)
         throw Refusal{"the order is stored, but is not in effect after --wait-ms: " +
                       describe(name)};
-    print(name, name + (on ? " is in maintenance" : " is no longer in maintenance"));
+    try {
+        if (is_being_stored(order, status_))
+            await(longest_storing, [&] { return !is_being_stored(order, status_); });
+    } catch (const Error&) {  // NOLINT(bugprone-empty-catch): the warning below covers this case
+    }
+    const std::string caveat = what_undoes(order, status_);
+    print(name, name + (on ? " is in maintenance" : " is no longer in maintenance"),
+          {{"warning", caveat.empty() ? Json() : Json(caveat)}});
+    if (!caveat.empty()) complain("maintenance", "warning: " + caveat);
     if (on && !has_other)
         complain("maintenance",
                  "warning: no other member is ready to run the program: " + describe_all());
 }
 
-void Steering::print(const std::string& name, const std::string& text) const {
+void Steering::print(const std::string& name, const std::string& text, const Json& more) const {
     Json json{{"group", group_}, {"name", name}};
     if (const auto program = program_of(name)) add_program(json, *program);
+    json.update(more);
     std::cout << (options_.json ? standby::serialize(json) : text) << '\n';
 }
 

@@ -2,6 +2,8 @@
 // them as the JSON data of one registry node, and each program's member follows that node.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +15,13 @@
 namespace quorate::standby {
 
 inline constexpr const char* control_path = "/quorate-run/control";
+/// How many ended maintenance orders Control::stamps keeps.
+inline constexpr std::size_t kept_ended_orders = 64;
+
+/// Returns the name of the file in which a member of `group` stores its copy of the orders.
+inline std::string orders_file_name(const std::string& group) {
+    return "orders-" + group + ".json";
+}
 
 struct Control {
     /// The names of the members that must not become active.
@@ -22,7 +31,17 @@ struct Control {
     std::string chosen = {};
     /// The key file behind the latest order for each member named above. Empty without keys.
     std::map<std::string, std::string> keys = {};
+    /// A timestamp in ms for the latest `maintenance on` or `off` of each name. Of two copies of
+    /// the orders, the greater stamp decides. Release 0.4.0 drops this field when it writes.
+    std::map<std::string, std::int64_t> stamps = {};
 
+    /// Returns the entry of `stamps` for `name`, or 0.
+    std::int64_t stamp_of(const std::string& name) const;
+    /// Returns the greatest stamp, or 0.
+    std::int64_t latest_stamp() const;
+    /// Records an order, and drops the oldest ended orders beyond kept_ended_orders.
+    void set_maintenance(const std::string& name, bool on, std::int64_t stamp,
+                         const std::string& key);
     /// Returns the entry of `keys` for `name`, or an empty string.
     std::string key_behind(const std::string& name) const;
     bool operator==(const Control&) const = default;

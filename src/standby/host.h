@@ -22,6 +22,7 @@ public:
         std::uint32_t version = 0;
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
+        std::int64_t changed_ms = 0;
     };
 
     virtual ~Host() = default;
@@ -36,6 +37,7 @@ public:
     virtual void publish(std::string_view topic, std::string data) = 0;
     /// Sets a property of this member. Returns false if the request was rejected.
     virtual bool set_property(const char* name, std::string value) = 0;
+    virtual void warn(const std::string& text) = 0;
     /// Returns the wall-clock time in milliseconds since 1970.
     virtual std::int64_t wall_clock_ms() = 0;
 };

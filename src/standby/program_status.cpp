@@ -8,6 +8,10 @@ namespace quorate::standby {
 
 namespace {
 
+/// The names of OrderStorage::Kind. With a component's longest reason, the property has only about
+/// 70 bytes left for the storage and the name.
+constexpr std::array<std::string_view, 5> storage_names{"", "none", "file", "failed", "log"};
+
 /// Returns the leader if it runs no program and may hold the lease, or else null.
 const MemberInfo* find_lease_holder_without_program(const GroupStatus& group) {
     const auto leader = std::ranges::find(group.members, group.leader, &MemberInfo::id);
@@ -46,6 +50,11 @@ std::string encode(const ProgramStatus& program) {
     const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(program.preempt_after);
     if (delay.count() > 0) json["preempt_after_ms"] = delay.count();
     if (program.expects_standby) json["expects_standby"] = true;
+    if (program.has_temporary_name) json["temporary_name"] = true;
+    if (program.storage.kind != OrderStorage::Kind::unknown)
+        json["store"] = storage_names.at(static_cast<std::size_t>(program.storage.kind));
+    if (program.storage.stamp != 0) json["stored"] = program.storage.stamp;
+    if (program.storage.error != 0) json["errno"] = program.storage.error;
     return serialize(json);
 }
 
@@ -64,6 +73,12 @@ std::optional<ProgramStatus> published_program(const MemberInfo& member) {
     const std::chrono::milliseconds delay(field_or<std::int64_t>(json, "preempt_after_ms", 0));
     program.preempt_after = std::clamp<std::chrono::milliseconds>(delay, {}, std::chrono::years(1));
     program.expects_standby = field_or(json, "expects_standby", false);
+    program.has_temporary_name = field_or(json, "temporary_name", false);
+    const auto* kind = std::ranges::find(storage_names, field_or<std::string>(json, "store", ""));
+    if (kind != storage_names.end())
+        program.storage.kind = static_cast<OrderStorage::Kind>(kind - storage_names.begin());
+    program.storage.stamp = field_or<std::int64_t>(json, "stored", 0);
+    program.storage.error = field_or(json, "errno", 0);
     return program;
 }
 

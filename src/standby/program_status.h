@@ -34,6 +34,21 @@ constexpr std::string_view to_string(ProgramState state) {
 inline constexpr const char* program_state_help =
     "1 for the current state of this member's program, 0 for the others.";
 
+/// What keeps the maintenance orders that a member knows through a restart of all members.
+struct OrderStorage {
+    enum class Kind : std::uint8_t {
+        unknown,  ///< the member runs 0.4.0, which has no file
+        none,     ///< the member has no directory
+        file,
+        failed,  ///< the last write of the file has failed
+        log,     ///< the group is durable
+    };
+    Kind kind = Kind::unknown;
+    std::int64_t stamp = 0;  ///< with `file`: Control::latest_stamp() of the stored orders
+    int error = 0;           ///< with `failed`: the errno value
+    bool operator==(const OrderStorage&) const = default;
+};
+
 struct ProgramStatus {
     ProgramState state = ProgramState::starting;
     std::uint64_t restarts = 0;  ///< how often the program has ended unasked since `run` started
@@ -45,8 +60,16 @@ struct ProgramStatus {
     /// grace period if all members have joined and no other runs a program, for example because
     /// they are witnesses. ProgramPublisher computes the value.
     bool expects_standby = false;
+    bool has_temporary_name = false;  ///< true if the member's default name contains its process id
+    OrderStorage storage = {};
     bool operator==(const ProgramStatus&) const = default;
 };
+
+/// Returns true if a member's default name is HOST-PID, and false if it is HOST:PORT.
+inline bool has_process_id(std::string_view default_name) {
+    const std::size_t last = default_name.find_last_not_of("0123456789");
+    return last != default_name.npos && default_name[last] == '-';
+}
 
 /// Returns the value for `program_property`.
 std::string encode(const ProgramStatus& program);

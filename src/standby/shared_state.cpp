@@ -50,10 +50,18 @@ Ending ending_by(ElectionTrigger trigger) {
 
 }  // namespace
 
-SharedState::SharedState(Host& host, const GroupSpec& spec)
+SharedState::SharedState(Host& host, const GroupSpec& spec, support::AsyncFile* file)
     : host_(host),
+      kept_(host, file),
+      is_durable_(spec.durable),
       may_lose_orders_(!spec.durable && spec.size > 1),
       awaits_orders_(may_lose_orders_) {}
+
+void SharedState::set_name(std::string name) {
+    name_ = std::move(name);
+    kept_.load(name_);
+    merge_control();
+}
 
 void SharedState::on_leader_elected(FencingToken token, ElectionTrigger trigger) {
     if (leadership_ && *leadership_ != token) {
@@ -130,8 +138,17 @@ bool SharedState::read(KnownNode& node) {
     node.ordered_at = ordered_at;
     node.created_at = found->created_at;
     node.changed_at = found->changed_at;
+    node.changed_ms = found->changed_ms;
     node.data = found->data;
     return true;
+}
+
+void SharedState::merge_control() {
+    const KnownNode& node = control_node_;
+    control_ = kept_.merge(node.data,
+                           {node.created_at, node.ordered_at, node.changed_at, node.changed_ms});
+    const Control found = decode_control(node.data);
+    lacks_orders_ = found.maintenance != control_.maintenance || found.stamps != control_.stamps;
 }
 
 /// After a reset, a member that has just started may create the history before this member restores
@@ -211,12 +228,16 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
 }
 
 void SharedState::update(Duration now, const GroupStatus& status) {
+    if (name_.empty()) return;  // The file has not been loaded.
     const bool has_new_control = read(control_node_);
-    if (has_new_control) control_ = decode_control(control_node_.data);
+    if (has_new_control) merge_control();
+    kept_.update(now);
     const bool has_new_history = read(history_node_);
     if (has_new_history) merge_history();
     if (may_lose_orders_) begin_wait_for_orders(now, status);
-    if (awaits_orders_) end_wait_for_orders(now, status, has_new_control || has_new_history);
+    // One member's file may lack an order that another member is about to restore.
+    const bool has_all_orders = has_new_control && control_node_.ordered_at != 0;
+    if (awaits_orders_) end_wait_for_orders(now, status, has_all_orders || has_new_history);
     // The last write has either succeeded or lost its compare-and-set. A history write is always
     // followed by the pause, which bounds the log traffic of a flapping component.
     if (has_new_control) next_write_at_ = {};
@@ -226,10 +247,13 @@ void SharedState::update(Duration now, const GroupStatus& status) {
                      [this](const Activation& each) { return needs_no_record(each.entry); });
     unrecorded_.erase(unrecorded_.begin(), last_recorded.base());
     if (now < next_write_at_ || !status.quorum || !status.leader) return;
-    if (control_node_.is_outdated) {
+    if (lacks_orders_) {
+        rewrite_control(now, encode(control_));
+    } else if (control_node_.is_outdated) {
         rewrite_control(now, control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
-        rewrite_control(now, encode(Control{control_.maintenance, {}, control_.keys}));
+        rewrite_control(now,
+                        encode(Control{control_.maintenance, {}, control_.keys, control_.stamps}));
     } else if (history_node_.is_outdated) {
         write(now, history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {

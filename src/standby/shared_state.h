@@ -6,7 +6,8 @@
 // An in-memory group that loses its majority resets: it bootstraps again with a new log. The
 // library carries the registry over (keep_state_on_reset), but only from members that take part in
 // the bootstrap. A member that joins later may have newer data. Each member therefore caches both
-// nodes, and writes back any data that the new registry lacks.
+// nodes, and writes back any data that the new registry lacks. Maintenance orders also outlast the
+// member's process (kept_orders.h).
 #pragma once
 
 #include <deque>
@@ -14,6 +15,7 @@
 
 #include "standby/control.h"
 #include "standby/host.h"
+#include "standby/kept_orders.h"
 #include "standby/switchovers.h"
 
 namespace quorate::standby {
@@ -23,10 +25,11 @@ inline constexpr std::string_view ending_topic = "quorate.run.ended";
 
 class SharedState {
 public:
-    /// `host` must outlive this object.
-    SharedState(Host& host, const GroupSpec& spec);
+    /// `file` stores the maintenance orders, or is null. It and `host` must outlive this object.
+    SharedState(Host& host, const GroupSpec& spec, support::AsyncFile* file);
 
-    void set_name(std::string name) { name_ = std::move(name); }
+    /// Sets this member's name, and applies the stored orders. Call it once.
+    void set_name(std::string name);
     void on_leader_elected(FencingToken token, ElectionTrigger trigger);
     /// Handles the data of another member's message on `ending_topic`.
     void on_ending(std::string_view data);
@@ -38,6 +41,9 @@ public:
     const std::string& name() const { return name_; }
     const Control& control() const { return control_; }
     bool is_in_maintenance() const { return control_.maintenance.contains(name_); }
+    OrderStorage storage() const {
+        return is_durable_ ? OrderStorage{OrderStorage::Kind::log} : kept_.storage();
+    }
     /// Returns true while a volatile group is so new that another member may still join it and
     /// restore the orders from before a reset. The program must not be activated meanwhile.
     bool awaits_orders() const { return awaits_orders_; }
@@ -61,7 +67,9 @@ private:
         /// The number of the registry change in which the operator wrote these settings. If the
         /// operator wrote them in change 10 and a member restored them in change 25, `ordered_at`
         /// is 10 and `changed_at` is 25.
+        /// It is 0 if a member has created the node from its file.
         std::uint64_t ordered_at = 0;
+        std::int64_t changed_ms = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         /// True if the registry's node is missing or older than `data`, so `data` must be written
         /// back.
@@ -73,6 +81,7 @@ private:
     };
 
     bool read(KnownNode& node);
+    void merge_control();
     void merge_history();
     void begin_wait_for_orders(Duration now, const GroupStatus& status);
     void end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data);
@@ -87,9 +96,12 @@ private:
     std::string name_;
     KnownNode control_node_{control_path};
     KnownNode history_node_{switchovers_path};
-    Control control_;
+    KeptOrders kept_;
+    Control control_;            ///< the orders of `control_node_` and `kept_`
+    bool lacks_orders_ = false;  ///< true if `control_node_` lacks some of `control_`
     Switchovers history_;
     std::optional<std::uint64_t> withdrawn_revision_;
+    const bool is_durable_;
     const bool may_lose_orders_;
     bool awaits_orders_;
     // The last time at which this member had a leader, and the incarnation and leader at that time.

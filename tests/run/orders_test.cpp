@@ -14,6 +14,7 @@ using namespace std::chrono_literals;
 class WaitForOrders : public ::testing::Test {
 protected:
     void SetUp() override {
+        state.set_name("anna");
         cluster.every(anna, 1ms, [this] { state.update(cluster.now(), group.status()); });
     }
     Coordinator& add(const char* name) {
@@ -30,8 +31,8 @@ protected:
     Coordinator& anna = add("anna");
     Coordinator& bert = add("bert");
     Group& group = *anna.get_group("pump", "A");
-    GroupHost group_host{group};
-    standby::SharedState state{group_host, spec};
+    GroupHost group_host{group, [](const std::string& warning) { ADD_FAILURE() << warning; }};
+    standby::SharedState state{group_host, spec, nullptr};
 };
 
 TEST_F(WaitForOrders, BeginsAfterAResetUnlessTheLeaderWasKnownToBeDead) {
@@ -61,7 +62,7 @@ TEST_F(WaitForOrders, BeginsAfterAResetUnlessTheLeaderWasKnownToBeDead) {
 
 TEST_F(WaitForOrders, EndsOneElectionTimeoutAfterTheLastMemberJoinsAGroupThatHasOrders) {
     cluster.run_until_leader();
-    const standby::Control orders{.maintenance = {"bert"}};
+    const standby::Control orders{.maintenance = {"bert"}, .stamps = {{"bert", 1}}};
     ASSERT_TRUE(group.await(group.registry().commit(
         standby::compare_and_set(standby::control_path, standby::encode(orders), {}))));
     ASSERT_TRUE(cluster.run_until([&] { return state.control() == orders; }));

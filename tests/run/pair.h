@@ -105,6 +105,8 @@ protected:
     }
     const std::string& third() const { return third_; }
 
+    /// If true, each member that is started from now on has $dir/NAME.state as its STATE_DIRECTORY.
+    bool has_state_directory = false;
     Arguments security;  ///< authentication options passed to every member and subcommand
 
     /// Starts `quorate COMMAND` as member `name` of the test group, and returns its process. The
@@ -118,8 +120,11 @@ protected:
         std::string line = command;
         line.insert(line.find(' '), options);
         members_[name].reset();
+        const std::string state = has_state_directory ? file(name + ".state") : "";
+        if (has_state_directory) std::filesystem::create_directory(state);
         members_[name] = std::make_unique<Process>(
-            shell("export name=" + name + " dir=" + scratch_.path + "; exec $quorate " + line));
+            shell("export name=" + name + " dir=" + scratch_.path + " STATE_DIRECTORY=" + state +
+                  "; exec $quorate " + line));
         return *members_[name];
     }
 

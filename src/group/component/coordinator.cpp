@@ -220,7 +220,8 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
                                .seed = *seed,
                                .compaction = group::compaction_for(member),
                                .probe = {},
-                               .adopts_size = settled->is_guess};
+                               .adopts_size = settled->is_guess,
+                               .has_default_name = options_.component.empty()};
     options.spec.size = settled->size;
     auto joined = group.impl_->join(std::move(options));
     if (!joined) return joined.error();

@@ -13,6 +13,7 @@
 #include "quorate/spec.h"
 #include "raft/raft.h"
 #include "registry/limits.h"
+#include "support/async_file.h"
 #include "wire/frame.h"
 
 namespace quorate::group {
@@ -124,6 +125,9 @@ struct LoopOptions {
     bool has_seniority = true;
     /// True for an observer whose size was not stated. It requests the size that its group reports.
     bool adopts_size = false;
+    bool has_default_name = false;  ///< True if the component has not stated `name`.
+    /// Stores the maintenance orders of a program. Null without a directory, and in a simulation.
+    std::shared_ptr<support::AsyncFile> orders_file = {};
 };
 
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once

@@ -43,6 +43,7 @@ private:
         needs_turn_ = true;
         return properties_.assign({name, std::move(value)});
     }
+    void warn(const std::string& text) override { context_.log_warning(text); }
     std::int64_t wall_clock_ms() override { return context_.realtime_ms(); }
 
     FencingToken token() const { return {group_.epoch(), group_.term()}; }
@@ -66,7 +67,7 @@ private:
     Messages& messages_;
     StatusPublisher& publisher_;
     const Nanos started_at_ = context_.now();
-    standby::SharedState shared_{*this, context_.options.spec};
+    standby::SharedState shared_{*this, context_.options.spec, context_.options.orders_file.get()};
     standby::Succession succession_{shared_};
     standby::ProgramPublisher published_;
     // These two are members so that a loop iteration reuses their memory.
@@ -82,8 +83,8 @@ private:
 std::optional<standby::Host::StoredNode> Program::Impl::find(const char* path) {
     const registry::Node* node = publisher_.current_registry().find(path);
     if (node == nullptr) return std::nullopt;
-    return StoredNode{registry::view(node->data), node->version, node->created_at,
-                      node->changed_at};
+    return StoredNode{registry::view(node->data), node->version, node->created_at, node->changed_at,
+                      node->changed_ms};
 }
 
 void Program::Impl::store(const char* path, std::string data,
@@ -227,6 +228,9 @@ void Program::Impl::report_state() {
     const auto [current, reason] = state();
     program_.state = current;
     program_.reason = reason;
+    program_.has_temporary_name =
+        context_.options.has_default_name && standby::has_process_id(shared_.name());
+    program_.storage = shared_.storage();
     published_.update(context_.now(), program_, status_, *this);
     context_.measurements.values().program_state = to_string(current);
 }

@@ -1,0 +1,111 @@
+#include "standby/kept_orders.h"
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+#include "standby/json.h"
+
+namespace quorate::standby {
+
+namespace {
+
+constexpr Duration between_failed_writes = std::chrono::seconds(1);
+
+}  // namespace
+
+void KeptOrders::load(const std::string& name) {
+    if (file_ == nullptr || !file_->initial_content()) return;
+    const std::string& content = *file_->initial_content();
+    const Json json = parse_object(content);
+    orders_ = decode_control(content);
+    agreed_ = {.created_at = field_or<std::uint64_t>(json, "created_at", 0),
+               .changed_at = field_or<std::uint64_t>(json, "changed_at", 0)};
+    // The file is intact if decoding has ignored nothing.
+    if (parse_object(encode_file()) == json) {
+        stored_stamp_ = orders_.latest_stamp();
+        return;
+    }
+    host_.warn("the file " + file_->path() + " is damaged or unreadable, and may have held a " +
+               "maintenance order. Unless the group knows a later order, this member stays in " +
+               "maintenance until `quorate maintenance off`");
+    orders_ = {};
+    agreed_ = {};
+    orders_.set_maintenance(name, true, 1, {});
+    needs_write_ = true;
+}
+
+Control KeptOrders::merge(std::string_view data, const Revision& revision) {
+    const Control found = decode_control(data);
+    // Release 0.4.0 and an edit by hand leave no stamps. Such a write supersedes the kept orders if
+    // it has replaced a node that had them.
+    const bool is_later = revision.created_at != 0 && revision.created_at == agreed_.created_at &&
+                          revision.ordered_at > agreed_.changed_at;
+    const auto stamp_of_write = [&](const std::string& name) {
+        return std::max(revision.changed_ms, is_later ? orders_.stamp_of(name) + 1 : 1);
+    };
+    Control merged = found;
+    for (const std::string& name : found.maintenance) {
+        if (found.stamps.contains(name)) continue;
+        const bool is_known = orders_.maintenance.contains(name);
+        merged.set_maintenance(name, true, is_known ? orders_.stamp_of(name) : stamp_of_write(name),
+                               found.key_behind(name));
+    }
+    const bool ends_unlisted = is_later && !parse_object(data).contains("stamps");
+    for (const auto& [name, stamp] : orders_.stamps) {
+        const bool was_on = orders_.maintenance.contains(name);
+        if (was_on && ends_unlisted && !found.maintenance.contains(name)) {
+            merged.set_maintenance(name, false, stamp_of_write(name), {});
+        } else if (stamp > merged.stamp_of(name)) {
+            merged.set_maintenance(name, was_on, stamp, orders_.key_behind(name));
+        }
+    }
+
+    const std::string before = encode_file();
+    orders_ = merged;
+    orders_.chosen.clear();
+    if (merged.maintenance == found.maintenance && revision.created_at != 0 &&
+        (revision.created_at != agreed_.created_at || revision.changed_at > agreed_.changed_at))
+        agreed_ = revision;
+    needs_write_ |= !orders_.stamps.empty() && encode_file() != before;
+    return merged;
+}
+
+std::string KeptOrders::encode_file() const {
+    Json json = parse_object(encode(orders_));
+    json.erase("chosen");
+    json["created_at"] = agreed_.created_at;
+    json["changed_at"] = agreed_.changed_at;
+    return serialize(json) + '\n';
+}
+
+void KeptOrders::update(Duration now) {
+    if (file_ == nullptr) return;
+    if (writing_) {
+        const std::optional<int> error = file_->outcome();
+        if (!error) return;
+        if (*error == 0) {
+            stored_stamp_ = *writing_;
+        } else {
+            needs_write_ = true;
+            retry_at_ = now + between_failed_writes;
+        }
+        if (std::exchange(error_, *error) != *error && *error != 0) {
+            host_.warn("cannot store the maintenance orders in " + file_->path() + ": " +
+                       std::generic_category().message(*error) + ". The write is retried");
+        }
+        writing_.reset();
+    }
+    if (!needs_write_ || now < retry_at_) return;
+    needs_write_ = false;
+    writing_ = orders_.latest_stamp();
+    file_->write(encode_file());
+}
+
+OrderStorage KeptOrders::storage() const {
+    if (file_ == nullptr) return {OrderStorage::Kind::none};
+    if (error_ != 0) return {.kind = OrderStorage::Kind::failed, .error = error_};
+    return {.kind = OrderStorage::Kind::file, .stamp = stored_stamp_};
+}
+
+}  // namespace quorate::standby
