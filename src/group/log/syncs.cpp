@@ -15,7 +15,7 @@ void Syncs::ask_for_client(Nanos deadline, std::function<void()> on_synced) {
 
 void Syncs::ask_for_replicas() {
     const auto is_for_replicas = [](const Waiting& each) {
-        return each.request == 0 && each.ticket == 0;
+        return each.request == 0 && each.ticket == 0 && !each.on_synced;
     };
     if (std::ranges::none_of(waiting_, is_for_replicas)) ask(0);
 }
