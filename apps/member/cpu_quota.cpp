@@ -29,12 +29,6 @@ struct CpuQuota {
     }
 };
 
-std::string read_proc_file(const std::filesystem::path& path) {
-    std::ostringstream text;
-    text << std::ifstream(path).rdbuf();
-    return text.str();
-}
-
 /// Returns the quota of the directory `cgroup`, or nullopt if it has none or is unreadable.
 std::optional<CpuQuota> read_cpu_quota(const std::filesystem::path& cgroup, bool is_v2) {
     // Without a quota, the runtime is "max" in v2, which reads as 0, and -1 in v1.
@@ -54,9 +48,7 @@ std::optional<CpuQuota> read_cpu_quota(const std::filesystem::path& cgroup, bool
 /// Returns the quotas of this process's cgroup and of its mounted ancestors.
 std::vector<CpuQuota> find_cpu_quotas(const std::filesystem::path& root) {
     std::vector<CpuQuota> quotas;
-    for (const auto& [directory, is_v2] :
-         support::find_cgroups("cpu", read_proc_file(root / "proc/self/cgroup"),
-                               read_proc_file(root / "proc/self/mountinfo"), root)) {
+    for (const auto& [directory, is_v2] : support::find_cgroups("cpu", root)) {
         if (const auto quota = read_cpu_quota(directory, is_v2)) quotas.push_back(*quota);
     }
     return quotas;

@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "apps/run/processes.h"
+#include "support/kernel_file.h"
 
 namespace quorate::apps {
 
@@ -30,13 +31,6 @@ constexpr std::uint64_t signal_bit(int number) {
     return std::uint64_t{1} << (number - 1);
 }
 
-/// Returns the file's text, or an empty string if the file cannot be read.
-std::string read_proc_file(const std::string& path) {
-    std::string text;
-    std::getline(std::ifstream(path), text, '\0');
-    return text;
-}
-
 /// Returns the number in the line "NAME: NUMBER", or 0 if there is no such line.
 std::uint64_t proc_field(const std::string& text, const std::string& name, int base = 16) {
     const std::size_t at = text.find('\n' + name + ':');
@@ -47,7 +41,8 @@ std::uint64_t proc_field(const std::string& text, const std::string& name, int b
 std::string proc_directory(pid_t process) {
     if (has_own_proc()) return "/proc/" + std::to_string(process);
     const Descriptor handle(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
-    const std::string info = read_proc_file("/proc/self/fdinfo/" + std::to_string(handle.get()));
+    const std::string info =
+        support::read_kernel_file("/proc/self/fdinfo/" + std::to_string(handle.get()));
     return "/proc/" + std::to_string(proc_field(info, "Pid", 10));
 }
 
@@ -55,7 +50,7 @@ std::string proc_directory(pid_t process) {
 /// child's signal mask may be its parent's, which does not show what the program will block.
 bool has_executed(const std::string& process) {
     constexpr unsigned forked_without_exec = 0x40;  // PF_FORKNOEXEC
-    const std::string stat = read_proc_file(process + "/stat");
+    const std::string stat = support::read_kernel_file(process + "/stat");
     std::istringstream fields(stat.substr(stat.rfind(')') + 1));
     std::string skipped;
     // Skip to field 9 of the stat file, which holds the process flags (see proc(5)).
@@ -68,7 +63,7 @@ bool has_executed(const std::string& process) {
 /// related call. Returns 0 if the thread is not in such a call, or if this process lacks the
 /// permission to trace it.
 std::uint64_t awaited_signals(const std::string& thread) {
-    std::istringstream call(read_proc_file(thread + "/syscall"));
+    std::istringstream call(support::read_kernel_file(thread + "/syscall"));
     long number = 0;
     std::uint64_t address = 0;
     if (!(call >> number >> std::hex >> address)) return 0;
@@ -76,7 +71,7 @@ std::uint64_t awaited_signals(const std::string& thread) {
     // A 32-bit program on a 64-bit kernel uses other system call numbers, so also check wchan,
     // which names the kernel function in which the thread sleeps.
     if (number != SYS_rt_sigtimedwait && number != sigtimedwait_time64 &&
-        read_proc_file(thread + "/wchan").find("sigtimedwait") == std::string::npos) {
+        support::read_kernel_file(thread + "/wchan").find("sigtimedwait") == std::string::npos) {
         return 0;
     }
     std::ifstream memory;
@@ -91,7 +86,7 @@ std::uint64_t awaited_signals(const std::string& thread) {
 SignalSample sample_signal(const std::string& process, int number, Duration limit) {
     if (!has_executed(process)) return SignalSample::exposed;
     const std::uint64_t bit = signal_bit(number);
-    const std::string shared = read_proc_file(process + "/status");
+    const std::string shared = support::read_kernel_file(process + "/status");
     if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0)
         return SignalSample::safe;
     const bool main_awaits = (awaited_signals(process) & bit) != 0;
@@ -105,7 +100,7 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
          at.increment(error)) {
         if (boot_time() > limit) return unblocked;
         const std::string thread = at->path();
-        const std::string status = read_proc_file(thread + "/status");
+        const std::string status = support::read_kernel_file(thread + "/status");
         if (status.find("\nState:\tZ") != std::string::npos) continue;
         if (proc_field(status, "Threads", 10) == 0) continue;  // the thread has just exited
         const std::uint64_t blocked = proc_field(status, "SigBlk");

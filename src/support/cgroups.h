@@ -1,4 +1,4 @@
-// Finds the cgroups whose limits apply to a process. Performs no I/O.
+// Finds the cgroups whose limits apply to a process.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "support/kernel_file.h"
 
 namespace quorate::support {
 
@@ -47,13 +49,12 @@ inline std::filesystem::path find_own_cgroup(const std::string& memberships,
 }  // namespace detail
 
 /// Returns the process's cgroup and its mounted ancestors, in the unified hierarchy and in the v1
-/// hierarchy with `controller`. `memberships` and `mounts` are the contents of /proc/self/cgroup
-/// and /proc/self/mountinfo. The directories are below `root`.
+/// hierarchy with `controller`. Reads /proc below `root`, and the directories are below `root` too.
 inline std::vector<Cgroup> find_cgroups(const std::string& controller,
-                                        const std::string& memberships, const std::string& mounts,
                                         const std::filesystem::path& root) {
+    const std::string memberships = read_kernel_file(root / "proc/self/cgroup");
     std::vector<Cgroup> cgroups;
-    std::istringstream lines(mounts);
+    std::istringstream lines(read_kernel_file(root / "proc/self/mountinfo"));
     for (std::string line; std::getline(lines, line);) {
         // ID PARENT DEVICE ROOT MOUNT_POINT OPTIONS [TAG...] - TYPE SOURCE SUPER_OPTIONS
         const bool is_v2 = line.find(" - cgroup2 ") != std::string::npos;

@@ -1,17 +1,13 @@
 #include "group/memory/cgroup_memory.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstddef>
 #include <filesystem>
 #include <string_view>
 
-#include "io/descriptor.h"
 #include "support/cgroups.h"
+#include "support/kernel_file.h"
 
 namespace quorate::group {
 
@@ -20,15 +16,7 @@ namespace {
 /// Without a limit, cgroup v1 reports a number near 2^63.
 constexpr std::uint64_t no_cgroup_limit = std::uint64_t{1} << 62;
 
-/// Returns the contents of a file, or an empty string if it cannot be read.
-std::string read_kernel_file(const std::filesystem::path& path) {
-    const io::Descriptor file([&] { return open(path.c_str(), O_RDONLY | O_CLOEXEC); });
-    std::string text;
-    std::array<char, 4096> chunk{};
-    for (ssize_t length = 0; file && (length = read(file.get(), chunk.data(), chunk.size())) > 0;)
-        text.append(chunk.data(), static_cast<std::size_t>(length));
-    return text;
-}
+using support::read_kernel_file;
 
 /// Returns the number after `label` at the start of a line, or nullopt if there is none.
 std::optional<std::uint64_t> number_after(const std::string& label, const std::string& text) {
@@ -63,11 +51,8 @@ std::optional<CgroupMemory> read_cgroup_memory(const support::Cgroup& cgroup) {
 }  // namespace
 
 std::optional<CgroupMemory> find_cgroup_memory(const std::string& root) {
-    const std::filesystem::path process = std::filesystem::path(root) / "proc/self";
     std::optional<CgroupMemory> tightest;
-    for (const support::Cgroup& cgroup :
-         support::find_cgroups("memory", read_kernel_file(process / "cgroup"),
-                               read_kernel_file(process / "mountinfo"), root)) {
+    for (const support::Cgroup& cgroup : support::find_cgroups("memory", root)) {
         const auto memory = read_cgroup_memory(cgroup);
         if (memory && (!tightest || memory->spare < tightest->spare)) tightest = memory;
     }

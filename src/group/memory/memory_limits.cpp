@@ -1,7 +1,6 @@
 #include "group/memory/memory_limits.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -15,9 +14,9 @@
 #include <vector>
 
 #include "group/memory/cgroup_memory.h"
-#include "io/descriptor.h"
 #include "io/real_time_policy.h"
 #include "io/thread.h"
+#include "support/kernel_file.h"
 
 namespace quorate::group {
 
@@ -46,19 +45,9 @@ constexpr std::uint64_t helper_threads = 6;
 /// fit_default_bounds() lowers no option below this value.
 constexpr std::uint64_t least_fitted_bound = 512;
 
-/// Returns the start of a file in /proc/self, or an empty string if it cannot be read.
-std::string read_process_file(const std::string& name) {
-    const std::string path = "/proc/self/" + name;
-    const io::Descriptor file([&] { return open(path.c_str(), O_RDONLY | O_CLOEXEC); });
-    std::string text(4096, '\0');
-    const ssize_t length = file ? read(file.get(), text.data(), text.size()) : 0;
-    text.resize(static_cast<std::size_t>(std::max<ssize_t>(length, 0)));
-    return text;
-}
-
 /// Returns a field of /proc/self/status in bytes, or 0 if it is unknown.
 std::uint64_t process_bytes(const std::string& field) {
-    const std::string status = read_process_file("status");
+    const std::string status = support::read_kernel_file("/proc/self/status");
     const std::size_t at = status.find(field);
     if (at == std::string::npos) return 0;
     return 1024 * std::strtoull(status.c_str() + at + field.size(), nullptr, 10);
@@ -72,7 +61,8 @@ bool is_only_application_thread() {
     int count = 0;
     while (const dirent* const thread = readdir(threads)) {
         const std::string id = thread->d_name;
-        if (id[0] != '.' && read_process_file("task/" + id + "/comm") != logger) ++count;
+        if (id[0] != '.' && support::read_kernel_file("/proc/self/task/" + id + "/comm") != logger)
+            ++count;
     }
     closedir(threads);
     return count == 1;
@@ -244,8 +234,9 @@ void limit_malloc_arenas(const MemberOptions& member) {
 }
 
 bool locks_whole_stack(const ThreadOptions& action) {
-    return io::locks_new_memory() && has_real_time_thread({.action = action}) &&
-           spare_memory_for({}) == ample_memory;
+    if (!io::locks_new_memory() || !has_real_time_thread({.action = action})) return false;
+    const auto cgroup = find_cgroup_memory();
+    return spare_memory_for({}) == ample_memory && (!cgroup || cgroup->spare >= ample_memory);
 }
 
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand) {
@@ -302,9 +293,9 @@ std::optional<std::string> find_cgroup_shortage(const MemberOptions& member,
     const std::uint64_t needed =
         least_heap + (demand.bytes_per_request + heap_per_request) * reserved_requests(member) +
         member.mailbox_bytes + member.link_bytes + member.uncommitted_bytes + member.kept_bytes;
-    if (!cgroup || needed <= cgroup->spare) return std::nullopt;
-    return describe_cgroup(*cgroup) + " leaves " + std::to_string(cgroup->spare / one_mebibyte) +
-           " MiB, but the member's log and queues can take " +
+    // The cgroup's current usage is ignored, because it may be that of the examined member itself.
+    if (!cgroup || needed <= cgroup->limit) return std::nullopt;
+    return describe_cgroup(*cgroup) + " is too low: the member's log and queues can take " +
            std::to_string(needed / one_mebibyte + 1) + " MiB";
 }
 

@@ -5,15 +5,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <deque>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include "process.h"
 #include "support/cgroups.h"
+#include "support/kernel_file.h"
 #include "tests/integration/group/temporary_folder.h"
 
 namespace quorate::blackbox {
@@ -161,13 +162,7 @@ TEST(MemoryLimits, LogsOptionsThatWereLoweredToFitTheAddressSpaceLimit) {
 class SmallCgroup : public ::testing::Test {
 protected:
     void SetUp() override {
-        const auto read = [](const char* path) {
-            std::ostringstream text;
-            text << std::ifstream(path).rdbuf();
-            return text.str();
-        };
-        for (const auto& [directory, is_v2] : support::find_cgroups(
-                 "memory", read("/proc/self/cgroup"), read("/proc/self/mountinfo"), "/")) {
+        for (const auto& [directory, is_v2] : support::find_cgroups("memory", "/")) {
             if (!exists(directory / "memory.stat")) continue;
             directory_ = directory / ("quorate-test-" + std::to_string(getpid()));
             limit_file_ = is_v2 ? "memory.max" : "memory.limit_in_bytes";
@@ -175,6 +170,11 @@ protected:
         if (mkdir(directory_.c_str(), 0700) != 0 ||
             !(std::ofstream(directory_ / limit_file_) << "48M" << std::flush))
             GTEST_SKIP() << "cannot create a cgroup with a memory limit";
+        const bool limits_swap =
+            (std::ofstream(directory_ / "memory.swap.max") << "0" << std::flush) ||
+            (std::ofstream(directory_ / "memory.memsw.limit_in_bytes") << "48M" << std::flush);
+        if (!limits_swap && std::ranges::count(support::read_kernel_file("/proc/swaps"), '\n') > 1)
+            GTEST_SKIP() << "cannot keep the cgroup from swapping";
     }
     void TearDown() override { rmdir(directory_.c_str()); }
     std::string launch() const {
@@ -204,6 +204,18 @@ TEST_F(SmallCgroup, TheDoctorReportsLoweredDefaultsAndWarnsOfStatedBoundsThatDoN
     EXPECT_EQ(defaults["verdict"], "ok");
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, "(48 MiB) leaves", defaults.value("what", ""));
     EXPECT_EQ(examine("--kept-bytes 100M")["verdict"], "warning");
+}
+
+TEST_F(SmallCgroup, TheDoctorIgnoresTheMemoryOfARunningProcess) {
+    // dd keeps its buffer while the pipe is full.
+    Process neighbour(Process::Program{
+        "/bin/sh",
+        {"-c", launch() + R"( sh -c 'dd if=/dev/zero bs=30M count=1 | { head -c1 >/dev/null; )"
+                          R"(echo full >&2; cat <&4; }' 4<&0)"}});
+    ASSERT_TRUE(neighbour.await_error("full"));
+    EXPECT_EQ(examine("--kept-bytes 20M")["verdict"], "ok");
+    neighbour.close_input();
+    neighbour.await_exit();
 }
 
 TEST(MemoryLimits, AHostWithManyThreadsGetsAWorkingMemberOrARefusal) {

@@ -58,6 +58,11 @@ TEST_F(CpuQuotaCheck, AllowsForSeveralCpusUsingUpTheQuotaSooner) {
     EXPECT_EQ(check({.timing = Timing::rt()}, 4).verdict, Verdict::warning);
 }
 
+TEST(SchedulerTick, IsWithinTheRangeThatLinuxSupports) {
+    EXPECT_GE(scheduler_tick(), std::chrono::microseconds(500));
+    EXPECT_LE(scheduler_tick(), std::chrono::milliseconds(50));
+}
+
 TEST_F(CpuQuotaCheck, AddsThePeriodsThatRepayAnOverrunOfOneTickPerCpu) {
     use_cgroup_v2("/");
     const GroupSpec lan{.timing = Timing::lan()};
