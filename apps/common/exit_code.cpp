@@ -37,8 +37,9 @@ ExitCode exit_code_of(const Error& error) {
 }
 
 std::string error_line(const std::string& who, const std::string& message) {
+    // Escaping comes before shortening, because it can make the text four times as long.
     return "quorate" + (who.empty() ? "" : ' ' + who) + ": " +
-           support::escaped(message_for_user(message)) + '\n';
+           message_for_user(support::escaped(message)) + '\n';
 }
 
 void complain(const std::string& who, const std::string& sentence) {

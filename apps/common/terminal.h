@@ -2,6 +2,7 @@
 // through std::cout or a LineWriter, so a pipe or file receives the exact bytes.
 #pragma once
 
+#include <mutex>
 #include <ostream>
 #include <streambuf>
 #include <string>
@@ -13,7 +14,7 @@ namespace quorate::apps {
 /// that data cannot imitate it.
 const std::string& own_escape();
 
-/// Returns `text` with its control characters escaped, except line feeds and tabs, and with ESC in
+/// Returns `text` with its control characters escaped, except LF, CRLF and tabs, and with ESC in
 /// place of each own_escape().
 std::string for_terminal(std::string_view text);
 
@@ -31,6 +32,8 @@ private:
 
     std::ostream& stream_;
     std::streambuf* const target_;
+    /// Guards `line_`. Any thread that writes to std::cerr also flushes std::cout.
+    std::mutex mutex_;
     std::string line_;
 };
 

@@ -5,6 +5,7 @@
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
 #include "quorate/quorate.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -32,8 +33,8 @@ int make_keys(const std::string& file) {
         complain("keygen", saved.error().message);
         return exit_usage;
     }
-    std::cout << "secret key: " << file << "\npublic key: " << file << ".pub  " << keys->public_key
-              << '\n';
+    std::cout << "secret key: " << support::escaped(file)
+              << "\npublic key: " << support::escaped(file) << ".pub  " << keys->public_key << '\n';
     return exit_ok;
 }
 
@@ -42,7 +43,7 @@ int make_token(const std::string& file) {
         complain("keygen", saved.error().message);
         return exit_usage;
     }
-    std::cout << "token: " << file << '\n';
+    std::cout << "token: " << support::escaped(file) << '\n';
     return exit_ok;
 }
 

@@ -135,8 +135,9 @@ std::string readable_standby(const GroupStatus& status, const Screen& screen) {
     const Colour colour = assessed->redundancy == standby::Redundancy::good   ? Colour::green
                           : assessed->redundancy == standby::Redundancy::down ? Colour::red
                                                                               : Colour::yellow;
-    std::string text = "redundancy   " + screen.paint(colour, to_string(assessed->redundancy)) +
-                       (assessed->problem.empty() ? "" : ": " + assessed->problem) + '\n';
+    std::string text =
+        "redundancy   " + screen.paint(colour, to_string(assessed->redundancy)) +
+        (assessed->problem.empty() ? "" : ": " + support::escaped(assessed->problem)) + '\n';
     for (const MemberInfo& member : status.members) {
         if (const auto program = standby::program_of(member, status))
             text +=
@@ -269,7 +270,8 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     // A group without a leader by design is in no incarnation, and lacks nothing.
     const bool is_leaderless = status.state != State::outside && !status.incarnation;
     const auto judged = [&](bool is_well, const std::string& words) {
-        return is_leaderless ? words : screen.paint(is_well ? Colour::green : Colour::red, words);
+        const std::string line = support::escaped(words);
+        return is_leaderless ? line : screen.paint(is_well ? Colour::green : Colour::red, line);
     };
     std::ostringstream text;
     text << "group        " << screen.paint(Colour::bold, inspected.group) << '\n'
@@ -294,7 +296,8 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     for (const MemberInfo& member : status.members) {
         if (standby::is_tie_breaker(member)) text << "tie-breaker  " << member.name << '\n';
     }
-    if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
+    if (!status.beacon_problem.empty())
+        text << "beacon       " << support::escaped(status.beacon_problem) << '\n';
     // A member before version 0.4.0 reports only `join_problem`.
     const std::string& waiting =
         status.waiting_for.empty() ? status.join_problem : status.waiting_for;
@@ -345,7 +348,8 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     for (const TransferStatus& transfer : inspected.transfers)
         text << "transfer     " << readable_transfer(transfer) << '\n';
     if (!inspected.datagram_problem.empty())
-        text << "datagrams    " << screen.paint(Colour::red, inspected.datagram_problem) << '\n';
+        text << "datagrams    "
+             << screen.paint(Colour::red, support::escaped(inspected.datagram_problem)) << '\n';
     for (const PathStatus& path : inspected.paths) {
         const std::string line = "to " + readable_path(path);
         text << "path         " << (is_faulty(path) ? screen.paint(Colour::red, line) : line)
@@ -489,7 +493,8 @@ std::string readable_polls(const InspectedPolls& inspected) {
     for (const PollRecord& poll : inspected.polls) {
         text << wall_time(poll.opened_ns)
              << (poll.subject == Subject::action ? "  action " : "  vote ")
-             << apps::short_id(poll.poll.hex()) << ' ' << describe_bytes(poll.topic).dump()
+             << apps::short_id(poll.poll.hex()) << ' '
+             << support::escaped(describe_bytes(poll.topic).dump())
              << (poll.topic_bytes > poll.topic.size() ? "...: " : ": ")
              << (poll.outcome ? to_string(*poll.outcome) : "open") << '\n';
         // A member that has restarted or lagged may know only the agreed action.
@@ -508,7 +513,7 @@ std::string readable_polls(const InspectedPolls& inspected) {
             text << "    action at " << inspected.name << ": " << to_string(poll.fate)
                  << (poll.lateness ? ", " + in_ms(*poll.lateness) + " late\n" : "\n");
         }
-        if (!poll.reason.empty()) text << "    reason: " << poll.reason << '\n';
+        if (!poll.reason.empty()) text << "    reason: " << support::escaped(poll.reason) << '\n';
     }
     return text.str();
 }

@@ -15,6 +15,7 @@
 #include "apps/common/option_values.h"
 #include "apps/common/option_words.h"
 #include "apps/query/query_output.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -103,7 +104,7 @@ void write_copy_news(const CopyNews& news, bool json) {
         line = {{"caught_up", true}};
         text = "caught up";
     }
-    std::cout << (json ? json_line(line) : text + '\n') << std::flush;
+    std::cout << (json ? json_line(line) : support::escaped(text) + '\n') << std::flush;
 }
 
 void write_copy_report(const CopyReport& report, const CopyCommandOptions& options) {

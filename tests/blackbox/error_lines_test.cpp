@@ -26,10 +26,23 @@ TEST(ErrorLines, TheNameOfAKeyFileCannotForgeALine) {
     EXPECT_EQ(errors.find("\nforged"), std::string::npos) << errors;
 }
 
+TEST(ErrorLines, TheNameOfANewKeyCannotForgeALineOfOutput) {
+    const Keys keys;
+    const std::string file = keys.directory() + "/k\nforged";
+    for (const Arguments& arguments :
+         {Arguments{"keygen", file}, {"keygen", "--token", file + "2"}}) {
+        const std::string output = run(arguments).output;
+        EXPECT_NE(output.find(R"(k\x0aforged)"), std::string::npos) << output;
+        EXPECT_EQ(output.find("\nforged"), std::string::npos) << output;
+    }
+}
+
 TEST(ErrorLines, EscapeAndShortenAnArgument) {
     std::string words;
     while (words.size() < 100'000) words += "a b ";
-    for (const std::string& filler : {std::string(100'000, 'x'), words}) {
+    std::string controls;
+    while (controls.size() < 100'000) controls += "\x01\x02\x03 ";
+    for (const std::string& filler : {std::string(100'000, 'x'), words, controls}) {
         const std::string argument = "\x1b[2J\n" + filler;
         for (const Arguments& arguments : {Arguments{argument},
                                            {"member", "--" + argument},
