@@ -5,6 +5,7 @@
 
 #include "apps/common/encoding.h"
 #include "apps/common/nearest.h"
+#include "apps/common/shell_syntax.h"
 
 namespace quorate::apps {
 
@@ -28,18 +29,13 @@ std::vector<std::string> names_of(const po::options_description& described) {
     return names;
 }
 
-bool takes_path(const std::string& option) {
-    return option.ends_with("file") || option.ends_with("-dir") || option == "config" ||
-           option == "key" || option == "authorized-keys" || option == "input" ||
-           option == "output";
-}
-
 /// Rejects a path that starts with ~. Shells do not expand the ~ in --data-dir=~/plant.
 void refuse_unexpanded_home(const po::option& option) {
-    if (!takes_path(option.string_key) || option.value.empty()) return;
+    if (kind_of_option(option.string_key) != ValueKind::path || option.value.empty()) return;
     const std::string& path = option.value.front();
     if (!path.starts_with('~')) return;
-    throw po::error((option.position_key < 0 ? "--" + option.string_key : "the path") + ' ' +
+    throw po::error(warn_of_existing_data(path) +
+                    (option.position_key < 0 ? "--" + option.string_key : "the path") + ' ' +
                     quoted(path) +
                     " starts with a ~ that no shell has expanded: write the full path, or start "
                     "it with ./~ if the ~ is meant literally");

@@ -39,43 +39,13 @@ bool is_of_process(const std::string& name) {
     return name == "name" || name == "json" || name == "hold" || name == "metrics";
 }
 
-bool is_shell_command(const std::string& name) {
-    return name.starts_with("on-") || name == "health-check" || name == "fence";
-}
-
-bool is_free_text(const std::string& name) {
-    return name == "name" || name == "application";
-}
-
 /// Returns whether `value` ends with a backslash that no other backslash escapes.
 bool is_continued(const std::string& value) {
     return (value.size() - (value.find_last_not_of('\\') + 1)) % 2 == 1;
 }
 
-/// Returns whether a shell would remove quotes or backslashes from `value`. One apostrophe is not a
-/// quote.
-bool has_shell_quoting(const std::string& value) {
-    return value.find('"') != std::string::npos || value.find("\\ ") != std::string::npos ||
-           std::count(value.begin(), value.end(), '\'') > 1;
-}
-
 bool is_comment(const std::string& text) {
     return text.starts_with('#') || text.starts_with(';');
-}
-
-/// Whether a comment may begin in `value`: behind a blank, unless it is a number (`bay #3`).
-bool may_hold_comment(const std::string& value) {
-    for (std::size_t i = 1; i < value.size(); ++i) {
-        if ((value[i] != '#' && value[i] != ';') || (value[i - 1] != ' ' && value[i - 1] != '\t'))
-            continue;
-        const std::size_t end = std::min(value.find_first_of(" \t", i), value.size());
-        const bool number = value[i] == '#' && end > i + 1 &&
-                            std::all_of(value.begin() + static_cast<std::ptrdiff_t>(i) + 1,
-                                        value.begin() + static_cast<std::ptrdiff_t>(end),
-                                        [](unsigned char c) { return std::isdigit(c) != 0; });
-        if (!number) return true;
-    }
-    return false;
 }
 
 /// What pages and word processors put in the place of quotes and blanks, and nobody sees.
@@ -123,7 +93,7 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
               trimmed(line.substr(equals + 1))};
     read.value = read_value(read);
     // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
-    if (!is_shell_command(read.name) && holds_placeholder(read.value))
+    if (kind_of_option(read.name) != ValueKind::command && holds_placeholder(read.value))
         refuse(number, "--" + read.name + ": " + placeholder_sentence);
     if (!section_.empty() && is_of_process(read.name)) {
         refuse(number, read.name + " applies to all groups: move it above the first section");
@@ -206,40 +176,44 @@ std::string ConfigFile::read_name(std::size_t number, const std::string& written
 }
 
 std::string ConfigFile::read_value(const Line& line) const {
-    const std::string& value = line.value;
-    if (value.starts_with('"') || value.starts_with('\'')) return read_quoted(line);
-    const bool is_command = is_shell_command(line.name);
-    // For a shell, even #3 starts a comment, unless it is quoted.
-    const bool has_other_comment = is_command ? value.find(" #") < value.find_first_of("\"'")
-                                              : value.find(" // ") != std::string::npos;
-    if (is_comment(value) || may_hold_comment(value) || has_other_comment) {
-        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
-                                " seems to contain a comment: move the comment to its own line, "
-                                "or put the value in quotes");
-    }
-    if (is_continued(value)) {
-        refuse(line.number, "the value of --" + line.name +
-                                " ends with a backslash, but lines cannot be continued: write the "
-                                "value on one line, in quotes if the backslash belongs to it");
-    }
-    check_expansion(line, value);
-    if (!is_command && !is_free_text(line.name) && has_shell_quoting(value)) {
-        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
-                                " has quotes or a backslash inside: remove them, since spaces need "
-                                "none, or put the whole value in quotes if they belong to it");
-    }
+    const ValueKind kind = kind_of_option(line.name);
+    const bool is_bare = !line.value.starts_with('"') && !line.value.starts_with('\'');
+    const std::string value = is_bare ? line.value : read_quoted(line);
+    const auto refuse_value = [&](const std::string& why) {
+        refuse(line.number, (kind == ValueKind::path ? warn_of_existing_data(value) : "") +
+                                "the value " + quoted(value) + " of --" + line.name + ' ' + why);
+    };
     if (line.name == "name") check_name(line, value);
-    check_signs(line, value);
+    if (is_bare) check_signs(line, value);
+    // The shell never sees the quotes around a whole command.
+    if (kind == ValueKind::command && has_comment(value, kind, "#")) {
+        refuse_value(
+            "has a # that the shell would read as a comment: move the comment to its own "
+            "line, or quote that word, as in '#3'");
+    }
+    if (is_bare && has_comment(value, kind, "#;")) {
+        refuse_value(
+            "seems to contain a comment: move the comment to its own line, or put the "
+            "value in quotes");
+    }
+    if (is_bare && is_continued(value)) {
+        refuse_value(
+            "ends with a backslash, but lines cannot be continued: write the value on one "
+            "line, in quotes if the backslash belongs to it");
+    }
+    // As in a shell, only single quotes make a $ literal. They do not help a placeholder.
+    const auto expansion = find_expansion(value, kind);
+    if (expansion && !line.value.starts_with('\'') && !holds_placeholder(value)) {
+        refuse_value("contains " + quoted(*expansion) +
+                     ", which is not expanded: write the value in full, or put it in single quotes "
+                     "if it is meant literally");
+    }
+    if (is_bare && (kind == ValueKind::path || kind == ValueKind::other) && has_quotes(value)) {
+        refuse_value(
+            "has quotes or a backslash inside: remove them, since spaces need none, or "
+            "put the whole value in quotes if they belong to it");
+    }
     return value;
-}
-
-/// A shell command is exempt, because its shell expands it.
-void ConfigFile::check_expansion(const Line& line, const std::string& value) const {
-    const auto expansion = find_expansion(value);
-    if (!expansion || is_shell_command(line.name)) return;
-    refuse(line.number, "the value of --" + line.name + " contains " + quoted(*expansion) +
-                            ", which is not expanded: write the value in full, or put it in "
-                            "single quotes if it is meant literally");
 }
 
 std::string ConfigFile::read_quoted(const Line& line) const {
@@ -252,11 +226,7 @@ std::string ConfigFile::read_quoted(const Line& line) const {
                    ": expected a matching closing quote, followed by nothing but a comment; to "
                    "keep these quotes, enclose the whole value in the other kind");
     }
-    const std::string inside = value.substr(1, end - 1);
-    if (line.name == "name") check_name(line, inside);
-    // As in a shell, only single quotes make a $ literal.
-    if (value.front() == '"') check_expansion(line, inside);
-    return inside;
+    return value.substr(1, end - 1);
 }
 
 /// Others read it: what they would see has to be what was typed.

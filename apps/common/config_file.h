@@ -45,7 +45,6 @@ private:
     std::string read_name(std::size_t number, const std::string& written) const;
     std::string read_value(const Line& line) const;
     std::string read_quoted(const Line& line) const;
-    void check_expansion(const Line& line, const std::string& value) const;
     void check_name(const Line& line, const std::string& value) const;
     void check_signs(const Line& line, const std::string& value) const;
 

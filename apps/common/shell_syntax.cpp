@@ -1,6 +1,9 @@
 #include "apps/common/shell_syntax.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <filesystem>
+#include <system_error>
 
 namespace quorate::apps {
 
@@ -20,10 +23,34 @@ std::string up_to_closing(std::string_view text, char closing) {
     return std::string(end == std::string_view::npos ? text : text.substr(0, end + 1));
 }
 
+/// Returns whether a % after `before` starts the zone of an IPv6 address, as in fe80::1%eth0.
+bool starts_zone(std::string_view before, ValueKind kind) {
+    const bool is_in_brackets = std::ranges::count(before, '[') > std::ranges::count(before, ']');
+    return (is_in_brackets || kind == ValueKind::other) && std::ranges::count(before, ':') >= 2;
+}
+
+/// Returns whether the first word of `text` is a # and digits.
+bool starts_with_number(std::string_view text) {
+    const std::string_view word = text.substr(0, text.find_first_of(" \t"));
+    return word.size() > 1 && word[0] == '#' && std::ranges::all_of(word.substr(1), is_ascii_digit);
+}
+
 }  // namespace
 
-std::optional<std::string> find_expansion(std::string_view value) {
-    if (value.starts_with('~')) return "~";
+ValueKind kind_of_option(std::string_view option) {
+    if (option == "name" || option == "application") return ValueKind::text;
+    if (option.starts_with("on-") || option == "health-check" || option == "fence")
+        return ValueKind::command;
+    if (option.ends_with("file") && option != "profile") return ValueKind::path;
+    if (option.ends_with("-dir") || option == "config" || option == "key" ||
+        option == "authorized-keys" || option == "input" || option == "output")
+        return ValueKind::path;
+    return ValueKind::other;
+}
+
+std::optional<std::string> find_expansion(std::string_view value, ValueKind kind) {
+    if (kind == ValueKind::command) return std::nullopt;
+    if (kind == ValueKind::path && value.starts_with('~')) return "~";
     for (std::size_t at = 0; at + 1 < value.size(); ++at) {
         const std::string_view rest = value.substr(at);
         if (rest.starts_with('`')) return up_to_closing(rest, '`');
@@ -36,15 +63,46 @@ std::optional<std::string> find_expansion(std::string_view value) {
                 ++end;
             if (end > 1) return std::string(rest.substr(0, end));
         }
-        if (rest[0] == '%' && is_ascii_letter(rest[1])) {
-            // A link-local IPv6 address names its interface after a %, as in fe80::1%eth0.
-            const std::string_view before = value.substr(0, at);
-            const bool is_zone = before.find("fe80:") != std::string_view::npos ||
-                                 before.find("::") != std::string_view::npos;
-            if (!is_zone) return std::string(rest.substr(0, 2));
-        }
+        if (rest[0] == '%' && is_ascii_letter(rest[1]) && !starts_zone(value.substr(0, at), kind))
+            return std::string(rest.substr(0, 2));
     }
     return std::nullopt;
+}
+
+bool has_comment(std::string_view value, ValueKind kind, std::string_view markers) {
+    char open_quote = 0;
+    bool starts_word = true;
+    for (std::size_t at = 0; at < value.size(); ++at) {
+        const char character = value[at];
+        if (starts_word && open_quote == 0 && markers.find(character) != std::string_view::npos &&
+            (kind != ValueKind::text || at == 0 || !starts_with_number(value.substr(at))))
+            return true;
+        starts_word = character == ' ' || character == '\t' || character == '\n';
+        if (kind != ValueKind::command) continue;
+        if (character == '\\' && open_quote != '\'') {
+            ++at;
+        } else if (character == open_quote) {
+            open_quote = 0;
+        } else if (open_quote == 0 && (character == '"' || character == '\'')) {
+            open_quote = character;
+        }
+    }
+    return false;
+}
+
+bool has_quotes(std::string_view value) {
+    const auto has = [&](std::string_view part) { return value.find(part) != value.npos; };
+    return has("\"") || has("\u201C") || has("\u2018") || has("\\ ") || value.starts_with('\'') ||
+           std::ranges::count(value, '\'') > 1;
+}
+
+std::string warn_of_existing_data(const std::string& path) {
+    std::error_code missing;
+    const std::string absolute = std::filesystem::canonical(path, missing);
+    if (missing) return "";
+    const char quote = absolute.find('\'') == std::string::npos ? '\'' : '"';
+    return "the data is in " + (quote + absolute + quote) +
+           ": to keep using it, give that path with its quotes. Otherwise, ";
 }
 
 }  // namespace quorate::apps

@@ -14,6 +14,7 @@
 #include "apps/run/guard_checks.h"
 #include "apps/run/run_options.h"
 #include "apps/serve/zoo_config.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -30,10 +31,11 @@ void print_json(const Finding& finding, const std::string& group) {
 }
 
 void print_text(const Finding& finding) {
-    std::cout << to_string(finding.verdict) << "  " << finding.check << ": " << finding.what
-              << '\n';
-    if (!finding.why.empty()) std::cout << "        " << finding.why << '\n';
-    if (!finding.advice.empty()) std::cout << "        " << finding.advice << '\n';
+    std::cout << to_string(finding.verdict) << "  " << finding.check << ": "
+              << support::escaped(finding.what) << '\n';
+    if (!finding.why.empty()) std::cout << "        " << support::escaped(finding.why) << '\n';
+    if (!finding.advice.empty())
+        std::cout << "        " << support::escaped(finding.advice) << '\n';
 }
 
 /// What an examination goes by.
@@ -77,8 +79,20 @@ std::optional<std::string> find_problem_for_run(Arguments arguments,
     return bad != nullptr ? std::optional(bad->sentence) : std::nullopt;
 }
 
-/// Checks the file of `quorate serve` that --config names, and returns the exit status. Returns
-/// nullopt if --config names no such file, that is, no *.cfg with a dataDir.
+/// Returns whether `file` has a basic setting of a zoo.cfg, and no section or option of a member.
+bool is_zoo_config(const std::string& file) {
+    const auto options = doctor_manual().options.together();
+    bool has_zoo_setting = false;
+    for (const std::string& name : read_setting_names(file)) {
+        if (name.starts_with('[') || options.find_nothrow(name, false) != nullptr) return false;
+        has_zoo_setting |= name == "datadir" || name == "clientport" || name == "ticktime" ||
+                           name.starts_with("server.");
+    }
+    return has_zoo_setting;
+}
+
+/// Checks the zoo.cfg that --config names, and returns the exit status. Returns nullopt if --config
+/// names no such file.
 std::optional<int> examine_zoo_config(const Arguments& arguments) {
     boost::program_options::variables_map map;
     try {
@@ -87,17 +101,26 @@ std::optional<int> examine_zoo_config(const Arguments& arguments) {
         return std::nullopt;
     }
     const std::string file = map.count("config") > 0 ? map["config"].as<std::string>() : "";
-    if (!file.ends_with(".cfg") || !sets_data_dir(file)) return std::nullopt;
-    if (const auto config = read_zoo_config(file); !config) {
+    if (!is_zoo_config(file)) return std::nullopt;
+    const auto other = std::ranges::find_if(map, [](const auto& option) {
+        return option.first != "config" && option.first != "json" && !option.second.defaulted();
+    });
+    if (other != map.end()) {
+        complain("doctor", "--" + other->first + " does not apply to the zoo.cfg " + file +
+                               ": pass only --config and --json");
+        return exit_usage;
+    }
+    const auto config = read_zoo_config(file);
+    if (!config) {
         complain("doctor", config.error().message);
         return exit_usage;
     }
-    const Finding valid{"zoo_cfg", Verdict::ok, file + " is valid for quorate serve", "", ""};
-    if (map["json"].as<bool>()) {
-        print_json(valid, "");
-    } else {
-        print_text(valid);
-    }
+    const auto print = [&](Verdict verdict, const std::string& what) {
+        const Finding finding{"zoo_cfg", verdict, what, "", ""};
+        map["json"].as<bool>() ? print_json(finding, "") : print_text(finding);
+    };
+    for (const std::string& warning : warnings_of(*config)) print(Verdict::warning, warning);
+    print(Verdict::ok, file + " is valid for quorate serve");
     return exit_ok;
 }
 

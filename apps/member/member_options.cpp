@@ -365,12 +365,13 @@ std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
 }
 
 Manual doctor_manual() {
-    return {.usage = {"doctor [OPTION...]"},
+    return {.usage = {"doctor [OPTION...]", "doctor --config zoo.cfg [--json]"},
             .about =
                 "Checks whether this machine and its network can run a member with the given\n"
                 "options, and suggests fixes for any problems. It accepts the options of quorate\n"
                 "member, but does not require --group. With --config, it also checks the file's\n"
-                "options for quorate run. Exits with 1 if a check fails.\n",
+                "options for quorate run. Given a zoo.cfg, it only checks that quorate serve\n"
+                "accepts the file. Exits with 1 if a check fails.\n",
             .options = doctor_options(),
             .chapters = {{"Examples",
                           "  # Check the default options:\n"

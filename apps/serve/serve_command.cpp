@@ -235,12 +235,8 @@ int serve(const ServeArguments& given, const po::variables_map& options) {
         complain("serve", *problem);
         return exit_internal;
     }
-    for (const std::string& name : config->unknown) {
-        complain("serve", "warning: ignoring the unknown or unsupported setting " + name);
-    }
-    for (const std::string& name : config->overridden) {
-        complain("serve", "warning: " + name + " is set more than once; the last value is used");
-    }
+    for (const std::string& warning : warnings_of(*config))
+        complain("serve", "warning: " + warning);
     config->member.trust_refusals = given.trust_refusals;
     config->member.auto_repair = given.auto_repair;
     config->member.security = given.security;

@@ -82,7 +82,7 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     if (!text) return wrong(where + text.error().message);
     ZooSettings dynamic(*text);
     refuse_misspelled_settings(dynamic);
-    refuse_foreign_syntax(dynamic);
+    check_foreign_syntax(dynamic);
     const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
     dynamic.take("version");
     refuse_what_cannot_be_obeyed(dynamic, false);
@@ -298,9 +298,9 @@ std::optional<Error> find_apaches_data(const std::string& directory) {
 Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
     ZooSettings settings(text);
     refuse_misspelled_settings(settings);
-    refuse_foreign_syntax(settings);
-    if (settings.problem()) return *settings.problem();
     ZooConfig config;
+    config.syntax_warnings = check_foreign_syntax(settings);
+    if (settings.problem()) return *settings.problem();
     config.overridden.assign(settings.overridden().begin(), settings.overridden().end());
     config.component = "server";
     config.spec.durable = true;
@@ -375,9 +375,21 @@ Result<std::string> read_short_file(const std::string& file) {
     return text;
 }
 
-bool sets_data_dir(const std::string& file) {
+std::vector<std::string> read_setting_names(const std::string& file) {
     const auto text = read_text_file(file);
-    return text && ZooSettings(*text).has("dataDir");
+    const ZooSettings settings(text ? *text : "");
+    std::vector<std::string> names;
+    for (const auto& [name, value] : settings.rest()) names.push_back(in_lower_case(name));
+    return names;
+}
+
+std::vector<std::string> warnings_of(const ZooConfig& config) {
+    std::vector<std::string> warnings = config.syntax_warnings;
+    for (const std::string& name : config.unknown)
+        warnings.push_back("ignoring the unknown or unsupported setting " + name);
+    for (const std::string& name : config.overridden)
+        warnings.push_back(name + " is set more than once; the last value is used");
+    return warnings;
 }
 
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {

@@ -27,6 +27,7 @@ struct ZooConfig {
     std::vector<std::string> unknown;  ///< names of settings that are ignored with a warning
     /// Names of settings that the file sets more than once, to different values. The last one wins.
     std::vector<std::string> overridden;
+    std::vector<std::string> syntax_warnings;  ///< from check_foreign_syntax()
 };
 
 /// Reads and parses `file`. Errors:
@@ -38,8 +39,10 @@ Result<ZooConfig> read_zoo_config(const std::string& file);
 /// dynamicConfigFile and the passwordPath settings name, but does not look for data in dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 
-/// Returns whether `file` is readable and sets dataDir, as every zoo.cfg does.
-bool sets_data_dir(const std::string& file);
+/// Returns the warnings about the file from which `config` was read.
+std::vector<std::string> warnings_of(const ZooConfig& config);
+/// Returns the names that `file` sets, in lower case. The result is empty if it is unreadable.
+std::vector<std::string> read_setting_names(const std::string& file);
 /// Returns the contents of `file`. Errors: bad_argument, if the file is empty, unreadable or larger
 /// than 1 MiB.
 Result<std::string> read_short_file(const std::string& file);

@@ -32,7 +32,7 @@ std::string take_unicode_escapes(std::string_view& text) {
 /// Removes the front of `text`, up to the end of the line or a character in `ends`. Returns that
 /// part with escapes decoded and without trailing blanks. A backslash escapes the next character,
 /// continues the line, or begins \uXXXX. `masked` receives the same part, with a dash for each
-/// escape.
+/// escape and a line feed for each continuation.
 std::string take_property_text(std::string_view& text, std::string_view ends, std::string& masked) {
     std::string taken;
     masked.clear();
@@ -50,6 +50,7 @@ std::string take_property_text(std::string_view& text, std::string_view ends, st
         text.remove_prefix(1);
         if (character == '\n' || character == '\r') {
             skip_any(text, java_blanks);
+            masked += '\n';
         } else {
             taken += character;
             masked += is_escaped ? '-' : character;

@@ -36,7 +36,8 @@ public:
 
     /// Returns the value in the file, consumed or not, or null if the file has no such setting.
     const std::string* find_in_file(std::string_view name) const;
-    /// Returns the value of a setting in the file, with a dash for each escaped character.
+    /// Returns the value of a setting in the file, with a dash for each escaped character and a
+    /// line feed for each continuation.
     const std::string& masked_value(const std::string& name) const { return masked_.at(name); }
     /// Returns the names that the file sets more than once, to different values.
     const std::set<std::string>& overridden() const { return overridden_; }

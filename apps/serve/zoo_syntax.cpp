@@ -20,50 +20,57 @@ namespace {
 constexpr std::array path_settings = std::to_array<std::string_view>(
     {"dataDir", "dynamicConfigFile", "ssl.keyStore.location", "ssl.keyStore.passwordPath",
      "ssl.trustStore.location", "ssl.trustStore.passwordPath"});
-constexpr std::array word_settings = std::to_array<std::string_view>(
-    {"clientPortAddress", "secureClientPortAddress", "metricsProvider.httpHost",
-     "4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest"});
+constexpr std::array address_settings = std::to_array<std::string_view>(
+    {"clientPortAddress", "secureClientPortAddress", "metricsProvider.httpHost"});
+/// A misread value of these only grants less, and Apache ZooKeeper starts with it.
+constexpr std::array granting_settings = std::to_array<std::string_view>(
+    {"4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest"});
 
-/// A path may contain an apostrophe or a #, as in /home/o'brien/zk#2.
-bool has_quotes_or_comment(const std::string& name, std::string value, bool is_path) {
-    std::ranges::replace(value, '\t', ' ');
-    const auto has = [&](std::string_view part) { return value.find(part) != std::string::npos; };
-    if (has("\"") || has("\u201C") || has("\u2018") || value.starts_with('\'')) return true;
-    if (value.starts_with('#') || has(" #") || has(" !") || has(" //")) return true;
-    if (!is_path && (has("#") || value.ends_with('\''))) return true;
-    return has(" ;") && !name.starts_with("server.");  // there, the client port follows the ;
-}
-
-/// Returns whether `name` configures TLS although the server opens no TLS port.
-bool is_unused_tls_setting(const ZooSettings& settings, const std::string& name) {
+bool is_unused(const ZooSettings& settings, const std::string& name) {
+    if (name.starts_with("metricsProvider.")) {
+        const std::string* provider = settings.find_in_file("metricsProvider.className");
+        return provider == nullptr || !provider->ends_with(".PrometheusMetricsProvider");
+    }
     return (name.starts_with("ssl.") || name.starts_with("secure")) &&
            !settings.has("secureClientPort");
 }
 
+/// Returns why Java would misread `masked`, or nullopt. Omits the value, which may be a secret.
+std::optional<std::string> find_foreign_syntax(const std::string& name, const std::string& masked,
+                                               ValueKind kind) {
+    // A trailing = is the padding of a digest.
+    if (masked.find('=', masked.find('\n')) < masked.find_last_not_of('='))
+        return "ends with a backslash, which makes the next setting part of its value: remove it";
+    if (const auto expansion = find_expansion(masked, kind)) {
+        return "contains " + quoted(*expansion) +
+               ", which is not expanded: write the value in full, or put a backslash before the " +
+               expansion->front() + " if it is meant literally";
+    }
+    // In server.N, the client port follows a semicolon.
+    if (has_quotes(masked) || has_comment(masked, kind, name.starts_with("server.") ? "#!" : "#!;"))
+        return "has quotes or a comment, which Java properties treat as part of the value: remove "
+               "them, or put a backslash before a character that is meant literally";
+    return std::nullopt;
+}
+
 }  // namespace
 
-void refuse_foreign_syntax(ZooSettings& settings) {
+std::vector<std::string> check_foreign_syntax(ZooSettings& settings) {
+    std::vector<std::string> warnings;
     for (const auto& [name, value] : settings.rest()) {
         const bool is_path = std::ranges::count(path_settings, name) > 0;
-        if (!is_path && std::ranges::count(word_settings, name) == 0 &&
-            !name.starts_with("server."))
-            continue;
+        const bool only_grants = std::ranges::count(granting_settings, name) > 0;
+        const bool is_address =
+            std::ranges::count(address_settings, name) > 0 || name.starts_with("server.");
+        if ((!is_path && !only_grants && !is_address) || is_unused(settings, name)) continue;
         std::error_code unknown;
-        if (is_unused_tls_setting(settings, name)) continue;
         if (is_path && std::filesystem::exists(value, unknown)) continue;
-        // The messages omit the value, because a digest is a secret.
-        const std::string& text = settings.masked_value(name);
-        if (const auto expansion = find_expansion(text)) {
-            settings.refuse(name, "contains " + quoted(*expansion) +
-                                      ", which is not expanded: write the value in full, or put a "
-                                      "backslash before the " +
-                                      expansion->front() + " if it is meant literally");
-        } else if (has_quotes_or_comment(name, text, is_path)) {
-            settings.refuse(name,
-                            "has quotes or a comment, which would become part of the value: remove "
-                            "them, or put a backslash before a character that is meant literally");
-        }
+        const auto why = find_foreign_syntax(name, settings.masked_value(name),
+                                             is_path ? ValueKind::path : ValueKind::other);
+        if (why && only_grants) warnings.push_back(name + ' ' + *why);
+        if (why && !only_grants) settings.refuse(name, *why);
     }
+    return warnings;
 }
 
 }  // namespace quorate::apps

@@ -77,6 +77,20 @@ TEST_F(SavedFile, DoctorReportsUnexpandedTextInBothKindsOfFile) {
     EXPECT_EQ(run({"doctor", "--config", zoo_cfg}).status, 0);
 }
 
+TEST_F(SavedFile, DoctorRecognizesAZooCfgByItsSettingsAndRejectsOtherOptions) {
+    const std::string file = folder_.file("zookeeper.properties");
+    std::ofstream(file) << "4lw.commands.whitelist=ruok # x\ndataDir=" << folder_.file("data");
+    const Ended valid = run({"doctor", "--config", file, "--json"});
+    EXPECT_EQ(valid.status, 0);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "whitelist has quotes or a comment", valid.output);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "--size does not apply",
+                        run({"doctor", "--config", file, "--size", "3"}).errors);
+    std::ofstream(file) << "datadir=/d\n";
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "dataDir", run({"doctor", "--config", file}).errors);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "data-dir",
+                        run({"doctor", "--config", save(group_lines + "datadir = /d\n")}).errors);
+}
+
 TEST_F(SavedFile, invalid_configuration_is_rejected_with_its_line_number) {
     const std::string long_name = "name = " + std::string(65, 'x');
     const std::pair<const char*, const char*> lines[] = {

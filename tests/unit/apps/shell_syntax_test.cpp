@@ -47,16 +47,10 @@ protected:
 };
 
 TEST_F(ShellSyntax, ConfigurationFileNamesTheOptionAndTheUnexpandedText) {
-    const std::pair<std::string, std::string> values[] = {{"~", "~"},
-                                                          {"~/plant", "~"},
-                                                          {"~bob/plant", "~"},
-                                                          {"$HOME/x", "$HOME"},
-                                                          {"/a/${B:-c}/d", "${B:-c}"},
-                                                          {"$(hostname -s)", "$(hostname -s)"},
-                                                          {"a`id`b", "`id`"},
-                                                          {"relay-%H", "%H"},
-                                                          {"%S/quorate", "%S"},
-                                                          {"%H%i", "%H"}};
+    const std::pair<std::string, std::string> values[] = {
+        {"$HOME/x", "$HOME"}, {"/a/${B:-c}/d", "${B:-c}"}, {"$(hostname -s)", "$(hostname -s)"},
+        {"a`id`b", "`id`"},   {"relay-%H", "%H"},          {"%S/quorate", "%S"},
+        {"a:%H", "%H"}};
     for (const std::string option : {"data-dir", "name", "key", "listen", "fence-delay"}) {
         for (const auto& [value, part] : values) {
             const std::string expected = "--" + option + " contains \"" + part + "\", which is not";
@@ -74,8 +68,13 @@ TEST_F(ShellSyntax, ConfigurationFileRejectsContinuedLinesInnerQuotesAndComments
         {"data-dir", "/srv/\"my plant\""},
         {"data-dir", "/srv/'my plant'"},
         {"data-dir", "/srv/my\\ plant"},
-        {"data-dir", "/srv // the disk"},
-        {"on-active", "open-valve #3"},
+        {"data-dir", "./y #3"},
+        {"data-dir", "~"},
+        {"key", "\"~bob/key\""},
+        {"name", "a::%H"},
+        {"name", "bob's bay # left"},
+        {"advertise", "tcp://%H:5600"},
+        {"on-active", "open-valve ; note"},
         {"name", "'%host%'"}};
     for (const auto& [option, value] : lines) {
         const std::string message = value_of(option, value);
@@ -92,9 +91,36 @@ TEST_F(ShellSyntax, ConfigurationFileKeepsLiteralsAndShellCommands) {
         {"data-dir", "/home/o'brien/PROGRA~1/a%20b$"},
         {"listen", "tcp://[fe80::1%eth0]:5600"},
         {"on-active", R"(~/bin/log "bay #3 of $QUORATE_GROUP" ${X} `date +%H%M` \\)"},
+        {"listen", "tcp://[FE80:0:0:0:0:0:0:1%lo]:5600"},
+        {"name", "bay // north"},
+        {"name", "~north"},
+        {"fence", R"(power-off '#3' "it's #4" \#5 a\ #6)"},
         {"health-check", "test -e $HOME/ok"},
         {"fence", R"(power-off "$QUORATE_PEER")"}};
     for (const auto& [option, value] : lines) EXPECT_EQ(value_of(option, value), value);
+}
+
+TEST_F(ShellSyntax, ACommandWithAShellCommentIsRejectedEvenInQuotes) {
+    for (const char* value : {"off #3", "\"off #3\"", "'off #3'", R"(echo "x" outlet #3)",
+                              R"(echo \" #3)", R"(echo '\' #3)"})
+        EXPECT_PRED_FORMAT2(::testing::IsSubstring, "as in '#3'", value_of("fence", value));
+    EXPECT_EQ(value_of("fence", R"("off '#3' ; true" # note)"), "off '#3' ; true");
+}
+
+TEST_F(ShellSyntax, ARejectedPathThatExistsIsReportedWithTheWayToKeepItsData) {
+    const std::filesystem::path previous = std::filesystem::current_path();
+    current_path(folder_.path());
+    for (const std::string path : {"~/plant", "$STATE", "y #3"}) {
+        EXPECT_PRED_FORMAT2(::testing::IsNotSubstring, "the data", value_of("data-dir", path));
+        std::filesystem::create_directories(path);
+        const std::string absolute = std::filesystem::canonical(path);
+        EXPECT_PRED_FORMAT2(::testing::IsSubstring, "line 1: the data is in '" + absolute + "'",
+                            value_of("data-dir", path));
+        EXPECT_EQ(value_of("data-dir", '\'' + absolute + '\''), absolute);
+    }
+    const auto parsed = parse_member_options({"--group=a.b", "--data-dir=~/plant"});
+    current_path(previous);
+    EXPECT_TRUE(std::get<BadUsage>(parsed).sentence.starts_with("the data is in '/"));
 }
 
 TEST_F(ShellSyntax, CommandLineRejectsAPathWithAnUnexpandedTilde) {
@@ -112,18 +138,36 @@ TEST_F(ShellSyntax, ZooCfgNamesTheSettingWithAVariableQuotesOrAComment) {
     for (const std::string name :
          {"dataDir", "dynamicConfigFile", "clientPortAddress", "secureClientPortAddress",
           "ssl.keyStore.location", "ssl.trustStore.passwordPath", "metricsProvider.httpHost",
-          "4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest", "server.1"}) {
-        const std::string line = "secureClientPort=2281\n" + name + '=';
-        for (const char* value : {"~/x", "$HOST", "a:${B}", "%H"})
+          "server.1"}) {
+        const std::string line =
+            "metricsProvider.className=a.PrometheusMetricsProvider\nsecureClientPort=2281\n" +
+            name + '=';
+        EXPECT_PRED_FORMAT2(::testing::IsSubstring, name + " ends with a backslash",
+                            zoo_error(line + "x\\\nclientPort=2999"));
+        for (const char* value : {"$HOST", "a:${B}", "%H"})
             EXPECT_PRED_FORMAT2(::testing::IsSubstring, name + " contains",
                                 zoo_error(line + value));
-        for (const char* value : {"\"*\"", "'x'", "a, \\\n \"b\"", "x # note", "x\t! note", "# no"})
+        for (const char* value :
+             {"\"*\"", "'x'", "./'my zk'", "a, \\\n \"b\"", "x # note", "x\t! note", "# no"})
             EXPECT_PRED_FORMAT2(::testing::IsSubstring, name + " has quotes",
                                 zoo_error(line + value));
     }
     const std::string dynamic = save("dynamic", "server.1=${HOST}:2888:3888");
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, "server.1 contains \"${HOST}\"",
                         zoo_error("dynamicConfigFile=" + dynamic));
+}
+
+TEST_F(ShellSyntax, ZooCfgOnlyWarnsAboutTheWhitelistAndTheSuperDigest) {
+    for (const std::string name :
+         {"4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest"}) {
+        for (const char* value : {"ruok, stat # monitoring", "\"*\"", "$A", "a\\\ntickTime=9"}) {
+            const auto config = zoo_config(name + '=' + value);
+            ASSERT_TRUE(config) << config.error().message;
+            ASSERT_EQ(warnings_of(*config).size(), 1U) << value;
+            EXPECT_TRUE(warnings_of(*config)[0].starts_with(name));
+        }
+        EXPECT_TRUE(warnings_of(*zoo_config(name + "=super:\\\n  xQJm=")).empty());
+    }
 }
 
 TEST_F(ShellSyntax, ZooCfgKeepsWhatJavaReadsAsMeant) {
@@ -141,6 +185,7 @@ admin.commandURL=${PREFIX}/commands)");
     EXPECT_EQ(config->serve.tls.key_password, "\"~$HOME # %H");
     EXPECT_EQ(config->serve.words.back(), "mntr");
     EXPECT_EQ(zoo_error("ssl.keyStore.location=${UNUSED}"), "");
+    EXPECT_EQ(zoo_error("metricsProvider.httpHost=${UNUSED}"), "");
     const std::filesystem::path existing = folder_.path() / "$DATA";
     create_directory(existing);
     EXPECT_EQ(zoo_error("dataDir=" + existing.string()), "");
