@@ -15,6 +15,7 @@
 #include "apps/common/option_values.h"
 #include "apps/query/query_output.h"
 #include "quorate/data_directory.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -120,9 +121,10 @@ int run_backup(const BackupOptions& options) {
         line.erase("machines");
         summary << json_line(line);
     } else {
-        summary << "Wrote " << (options.file == "-" ? "to standard output" : options.file) << ": "
-                << backup->group << " up to entry " << backup->last_index << ", " << backup->bytes
-                << " bytes.\n";
+        summary << "Wrote "
+                << (options.file == "-" ? "to standard output" : support::escaped(options.file))
+                << ": " << backup->group << " up to entry " << backup->last_index << ", "
+                << backup->bytes << " bytes.\n";
     }
     return exit_ok;
 }
@@ -138,7 +140,7 @@ int run_restore(const BackupOptions& options) {
     const std::string& group = options.group.empty() ? backup->group : options.group;
     std::cout
         << "Restored the backup of " << time_of_backup(*backup) << ", up to entry "
-        << backup->last_index << ", into " << options.directory << ".\n"
+        << backup->last_index << ", into " << support::escaped(options.directory) << ".\n"
         << "Start one member there, with --group " << group << " --size " << backup->size
         << (backup->size == 2 ? " (and --pair, if the group was a pair)" : "")
         << ". It leads alone until others join.\n"

@@ -13,6 +13,7 @@
 #include "apps/data/backup_commands.h"
 #include "apps/query/query_output.h"
 #include "quorate/quorate.h"
+#include "support/safe_text.h"
 
 namespace quorate::apps {
 
@@ -153,7 +154,7 @@ void print(const KeptData& kept) {
         }
         if (file.last_index > 0) std::cout << ", last term " << file.term;
         std::cout << '\n';
-        if (file.damage) std::cout << "  " << file.damage->message << '\n';
+        if (file.damage) std::cout << "  " << support::escaped(file.damage->message) << '\n';
     }
 }
 
@@ -167,7 +168,7 @@ void print_recovery_effects(const KeptData& kept) {
                  "  member, use `quorate repair` instead. Otherwise stop all of them first.\n";
     if (kept.damage) {
         std::cout << "- This directory is damaged, so only its readable data is used: "
-                  << kept.damage->message << ".\n";
+                  << support::escaped(kept.damage->message) << ".\n";
     }
 }
 
@@ -182,23 +183,23 @@ bool agrees() {
 
 std::string describe_moved_files(const std::string& aside) {
     return aside.empty() ? "The directory had no files to set aside.\n"
-                         : "The old files were moved to " + aside + ".\n";
+                         : "The old files were moved to " + support::escaped(aside) + ".\n";
 }
 
 int undo_last_repair(const std::string& directory) {
     const auto aside = undo_repair(directory);
     if (!aside) return fail("repair", aside.error());
     std::cout << "The newest set-aside files are back. The files that they replace were moved to "
-              << *aside << ",\nand another --undo brings those back.\n";
+              << support::escaped(*aside) << ",\nand another --undo brings those back.\n";
     const auto kept = inspect_data(directory);
     if (!kept) {
-        std::cout << "Inspection now reports: " << kept.error().message << ".\n";
+        std::cout << "Inspection now reports: " << support::escaped(kept.error().message) << ".\n";
     } else if (kept->id) {
         std::cout << "The directory now holds member " << kept->id.hex().substr(0, 8) << " of "
                   << kept->group << ", with its log up to entry " << kept->last_index << ".\n";
     }
     if (kept && kept->damage)
-        std::cout << "Inspection now reports: " << kept->damage->message << ".\n";
+        std::cout << "Inspection now reports: " << support::escaped(kept->damage->message) << ".\n";
     std::cout << "The member starts as it would have with these files before:\n"
                  "- If they are damaged or were refused, it exits again, or --auto-repair sets "
                  "them aside again.\n"
