@@ -80,8 +80,14 @@ Result<> check_no_data_beside(const std::string& path, const std::string& group)
     const Candidate own(path);
     if (own.has_snapshot()) return Done{};
     std::vector<Candidate> others = own.children();
-    // A repair shows that the member has run in `path`, so the data outside it is obsolete.
-    if (!own.is_repaired()) {
+    if (own.is_repaired()) {
+        // The member has run in `path`, and will only join. Other data is a copy or obsolete,
+        // unless its directory's name suggests that the configured path lacks its last part.
+        std::erase_if(others, [&](const Candidate& child) {
+            const std::string name = child.path.filename();
+            return name != group && !is_appended_by_service(name);
+        });
+    } else {
         others.emplace_back(own.path.parent_path());
         if (is_appended_by_service(own.path.filename()))
             others.emplace_back(own.path.parent_path() / group);

@@ -55,6 +55,15 @@ TEST_F(MisplacedData, DoesNotStopAMemberAfterARepairOrARestore) {
     EXPECT_TRUE(start(path_));
 }
 
+TEST_F(MisplacedData, DoesNotStopARepairedMemberBesideASavedCopy) {
+    std::filesystem::copy(path_, root_ / "saved");
+    ASSERT_TRUE(repair_data(path_));
+    std::filesystem::rename(root_ / "saved", path_ / "plant.A");
+    expect_named(start(path_), "plant.A holds the data");
+    std::filesystem::rename(path_ / "plant.A", path_ / "saved");
+    EXPECT_TRUE(start(path_));
+}
+
 TEST_F(MisplacedData, MakesEveryToolNameTheRightPath) {
     const auto before = sizes();
     const std::string right = "own directory, " + path_.string();
