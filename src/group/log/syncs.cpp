@@ -15,15 +15,18 @@ void Syncs::ask_for_client(Nanos deadline, std::function<void()> on_synced) {
 
 void Syncs::ask_for_replicas() {
     const auto is_for_replicas = [](const Waiting& each) {
-        return each.request == 0 && each.ticket == 0 && !each.on_synced;
+        return each.request == 0 && !each.on_synced;
     };
     if (std::ranges::none_of(waiting_, is_for_replicas)) ask(0);
 }
 
 void Syncs::ask_for_backup(std::uint64_t ticket) {
-    if (std::ranges::any_of(waiting_, [](const Waiting& each) { return each.ticket != 0; })) return;
-    ask(0);
-    waiting_.back().ticket = ticket;
+    if (context_.now() < backup_deadline_) return;
+    backup_deadline_ = context_.now() + request_timeout;
+    ask_for_client(backup_deadline_, [this, ticket] {
+        synced_ticket_ = ticket;
+        backup_deadline_ = {};
+    });
 }
 
 void Syncs::fail(const Waiting& sync, ErrorCode code, const std::string& why) {
@@ -70,7 +73,6 @@ void Syncs::applied(std::uint64_t index) {
     std::erase_if(waiting_, [&](const Waiting& each) {
         const bool done = each.index != 0 && each.index <= index;
         if (done && each.round > stale_round_) synced_ = true;
-        if (done && each.ticket != 0) synced_ticket_ = each.ticket;
         if (done && each.request != 0)
             context_.outbox.post(RequestDone{each.request, {}, index, {}});
         if (done && each.on_synced) each.on_synced();
@@ -81,6 +83,7 @@ void Syncs::applied(std::uint64_t index) {
 void Syncs::fail_all(ErrorCode code, const std::string& why) {
     for (const Waiting& each : waiting_) fail(each, code, why);
     waiting_.clear();
+    backup_deadline_ = {};
 }
 
 Nanos Syncs::next_deadline() const {

@@ -66,7 +66,6 @@ private:
         std::uint64_t round = 0;
         std::uint64_t index = 0;  ///< The commit index to wait for; 0 if not yet known.
         Nanos deadline{};
-        std::uint64_t ticket = 0;  ///< 0 except for ask_for_backup().
         std::function<void()> on_synced = {};
     };
 
@@ -82,6 +81,7 @@ private:
     Nanos ask_again_at_ = base::never;
     bool synced_ = false;
     std::uint64_t synced_ticket_ = 0;
+    Nanos backup_deadline_{};        ///< In the future while a sync for a backup is queued.
     std::uint64_t stale_round_ = 0;  ///< The last query that was sent before invalidate().
 };
 
