@@ -165,7 +165,8 @@ std::string readable_missing(const InspectedStatus& inspected, const Screen& scr
                        (named > inspected.missing ? ", among " : ": ") + names;
     if (named < inspected.missing) {
         line += (named == 0 ? "" : ", and ") + std::to_string(inspected.missing - named) +
-                " that this member has not met";
+                (inspected.missing - named == 1 ? " whose name" : " whose names") +
+                " this member does not know";
     }
     return "missing      " + screen.paint(Colour::yellow, line) + '\n' + refusals;
 }

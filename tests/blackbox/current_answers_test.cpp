@@ -97,6 +97,17 @@ TEST(MissingMembers, AreNamedUntilTheyReturn) {
     EXPECT_EQ(status_with(group[0], "members      3").find("missing"), std::string::npos);
 }
 
+TEST(MissingMembers, AreNamedIfAllMembersShareAName) {
+    Member first("vm", {"--size", "3"});
+    Member second("vm", {"--size", "3", "--seed", first.endpoint});
+    Member third("vm", {"--size", "3", "--seed", first.endpoint});
+    ASSERT_FALSE(third.process.await_event("joined").is_null());
+    ASSERT_PRED_FORMAT2(IsSubstring, "members      3", status_with(first, "members      3"));
+    ASSERT_EQ(third.ask("leave")["ok"], true);
+    const std::string line = "missing      1 of 3: vm at " + third.endpoint + '\n';
+    EXPECT_PRED_FORMAT2(IsSubstring, line, status_with(first, line));
+}
+
 TEST(MissingMembers, IncludeARefusedOneWithTheFieldThatDiffers) {
     GroupOfMembers group(3);
     ASSERT_EQ(group.leader().ask("resize 5")["ok"], true);
@@ -108,7 +119,8 @@ TEST(MissingMembers, IncludeARefusedOneWithTheFieldThatDiffers) {
     const std::string status = status_with(group.leader(), hint);
     EXPECT_PRED_FORMAT2(IsSubstring, hint, status);
     EXPECT_PRED_FORMAT2(
-        IsSubstring, "2 of 5: old at " + refused.endpoint + ", and 1 that this member has not met",
+        IsSubstring,
+        "2 of 5: old at " + refused.endpoint + ", and 1 whose name this member does not know",
         status);
 }
 

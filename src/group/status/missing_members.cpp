@@ -1,8 +1,8 @@
 #include "group/status/missing_members.h"
 
 #include <algorithm>
-#include <set>
 #include <string_view>
+#include <vector>
 
 #include "group/membership/discovery_rules.h"
 #include "group/reconfiguration/retiming_tracker.h"
@@ -26,15 +26,23 @@ GroupSpec MissingMembers::required_spec() const {
 
 MissingMembers::Known& MissingMembers::remember(const std::string& name,
                                                 const std::string& endpoint) {
-    if (!known_.contains(name)) {
-        // A default name may contain the process id, so a member can return under another one.
-        std::erase_if(known_, [&](const auto& each) { return each.second.endpoint == endpoint; });
+    const Key key{name, endpoint};
+    if (!known_.contains(key)) {
+        // A member can return with another process id in its name, or at another endpoint.
+        const auto is_alive = [&](const Key& other) {
+            return std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
+                return member.endpoint == other.second && watch_.is_alive(member.id);
+            });
+        };
+        std::erase_if(known_, [&](const auto& each) {
+            return each.first.second == endpoint ||
+                   (each.first.first == name && !is_alive(each.first));
+        });
         const auto seen_at = [](const auto& each) { return each.second.seen_at; };
         while (known_.size() >= context_.options.spec.size + spare_names)
             known_.erase(std::ranges::min_element(known_, {}, seen_at));
     }
-    Known& known = known_[name];
-    known.endpoint = endpoint;
+    Known& known = known_[key];
     known.seen_at = context_.now();
     return known;
 }
@@ -53,8 +61,9 @@ void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
     const auto difference =
         is_admitted || theirs == ours ? std::nullopt : find_difference(theirs, ours);
     if (!difference) {
-        if (const auto known = known_.find(peer.name); known != known_.end())
-            known->second.conflict.clear();
+        for (auto& [key, known] : known_) {
+            if (key.first == peer.name) known.conflict.clear();
+        }
         return;
     }
     // A member that has been in the group has the agreed value, also after a reset.
@@ -70,12 +79,13 @@ void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
 }
 
 void MissingMembers::met(const MemberRecord& member) {
-    if (member.role != Role::observer) remember(member.name, member.endpoint).conflict.clear();
+    if (member.role != Role::observer && member.id != context_.self)
+        remember(member.name, member.endpoint).conflict.clear();
 }
 
 void MissingMembers::on_heartbeat() {
     const GroupSpec required = required_spec();
-    for (auto& [name, known] : known_) {
+    for (auto& [key, known] : known_) {
         if (known.required != required) known.conflict.clear();
     }
     if (!group_.machine) return;
@@ -84,7 +94,7 @@ void MissingMembers::on_heartbeat() {
         if (member.role == Role::observer || !watch_.is_alive(member.id)) continue;
         ++alive;
         // The roster may list the refused peer's previous process until it is evicted.
-        const auto known = known_.find(member.name);
+        const auto known = known_.find({member.name, member.endpoint});
         if (known == known_.end() || known->second.conflict.empty() ||
             known->second.seen_at + 2 * context_.timing().peer_timeout < context_.now())
             met(member);
@@ -99,29 +109,43 @@ void MissingMembers::on_heartbeat() {
 
 wire::Attendance MissingMembers::attendance() const {
     if (context_.is_leaderless()) return {};
-    std::multiset<std::string_view> present;
-    std::map<std::string_view, wire::Absentee> absent;
-    if (context_.options.member.role != Role::observer) present.insert(context_.options.name);
+    std::multimap<std::string_view, std::string_view> present;  // endpoints by name
+    std::map<Key, std::string> absent;                          // with the conflict
+    std::string_view own_endpoint;
     for (const MemberRecord& member : group_.roster()) {
-        if (member.role == Role::observer || member.id == context_.self) continue;
-        if (watch_.is_alive(member.id)) {
-            present.insert(member.name);
+        if (member.role == Role::observer) continue;
+        if (member.id == context_.self) {
+            own_endpoint = member.endpoint;
+        } else if (watch_.is_alive(member.id)) {
+            present.emplace(member.name, member.endpoint);
         } else {
-            absent[member.name] = {member.name, member.endpoint};
+            absent.try_emplace({member.name, member.endpoint});
         }
     }
+    if (context_.options.member.role != Role::observer)
+        present.emplace(context_.options.name, own_endpoint);
     for (const auto& [id, peer] : peers_.all()) {
         if (!group_.machine && peer.intro.role != Role::observer && peer.same_spec &&
             answers(context_, peers_, peer))
-            present.insert(peer.intro.name);
+            present.emplace(peer.intro.name, peer.intro.endpoint);
     }
     const std::size_t size = context_.options.spec.size;
     wire::Attendance result{static_cast<std::uint32_t>(size - std::min(size, present.size()))};
-    for (const auto& [name, known] : known_) absent[name] = {name, known.endpoint, known.conflict};
-    for (const auto& [name, each] : absent) {
-        if (!each.problem.empty() || (result.missing > 0 && !present.contains(name)))
-            result.known.push_back(each);
+    for (const auto& [key, known] : known_) absent[key] = known.conflict;
+    std::vector<wire::Absentee> namesakes;
+    for (const auto& [key, conflict] : absent) {
+        const auto& [name, endpoint] = key;
+        const auto [first, last] = present.equal_range(name);
+        if (!conflict.empty() || (result.missing > 0 && first == last)) {
+            result.known.push_back({name, endpoint, conflict});
+        } else if (std::ranges::count(first, last, endpoint,
+                                      [](const auto& each) { return each.second; }) == 0) {
+            namesakes.push_back({name, endpoint});
+        }
     }
+    // A namesake of a present member may be its previous process, so it is listed only if needed.
+    if (group_.machine && result.known.size() < result.missing)
+        result.known.insert(result.known.end(), namesakes.begin(), namesakes.end());
     return result;
 }
 
@@ -129,7 +153,7 @@ std::string MissingMembers::spec_conflict() const {
     const auto found = std::ranges::find_if(
         known_, [](const auto& each) { return !each.second.conflict.empty(); });
     if (found == known_.end()) return {};
-    return found->first + " at " + found->second.endpoint +
+    return found->first.first + " at " + found->first.second +
            " has another specification: " + found->second.conflict;
 }
 

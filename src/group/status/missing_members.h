@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "group/membership/quorum_watch.h"
 
@@ -31,8 +32,9 @@ public:
     std::string spec_conflict() const;
 
 private:
+    /// A name and an endpoint. These outlast a restart, and several members may share a name.
+    using Key = std::pair<std::string, std::string>;
     struct Known {
-        std::string endpoint;
         Nanos seen_at{};
         std::string conflict = {};  ///< how its spec differs, and the next step; or empty
         GroupSpec required = {};    ///< required_spec() when `conflict` was found
@@ -45,7 +47,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     const QuorumWatch& watch_;
-    std::map<std::string, Known> known_;  ///< By name, which outlasts a restart. Has no observers.
+    std::map<Key, Known> known_;  ///< Has neither observers nor this member.
 };
 
 }  // namespace quorate::group
