@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "io/monotonic_clock.h"
+#include "support/stale_advice.h"
 
 namespace quorate::observe {
 
@@ -23,8 +24,7 @@ Replica replica_of(const QueryClient::Answer& answer) {
 }
 
 Error not_current(ErrorCode code, const std::string& why) {
-    return {code, "cannot read the current registry: " + why +
-                      ". To accept a copy that may be outdated, use InspectorOptions::stale"};
+    return {code, "cannot read the current registry: " + why + std::string(support::stale_advice)};
 }
 
 /// Leaves a quarter of the timeout for the response that explains a failure.
@@ -43,10 +43,12 @@ Result<Replica> commit_barrier(const Ask& ask, const InspectorOptions& options) 
         const auto answer = ask({.subject = wire::Inspect::Subject::change,
                                  .reply_to = {},
                                  .parts = {registry::Check{"/"}}});
-        if (!answer)
-            return not_current(
-                ErrorCode::no_quorum,
-                "the member has not reached a quorum in time: retry, or query another member");
+        if (!answer) {
+            return not_current(answer.error().code,
+                               answer.error().message +
+                                   ". The member runs Quorate 0.4.0, which may also stay silent "
+                                   "because it has no quorum");
+        }
         const auto* done = std::get_if<RequestDone>(&answer->response.answer);
         if (done == nullptr) return wrong_answer();
         // A check that the root's ACL rejects has an index too.

@@ -35,6 +35,17 @@ TEST(RegistryRead, CommitsABarrierIfTheMemberCannotSync) {
     }
 }
 
+TEST(RegistryRead, KeepsTheTransportErrorOfABarrier) {
+    const auto member = [](const wire::Inspect& question) -> Result<QueryClient::Answer> {
+        if (question.subject != wire::Inspect::Subject::change) return MemberOf040{}(question);
+        return Error{ErrorCode::no_answer, "connection refused"};
+    };
+    const auto read = read_registry(member, {}, {"/a", 0, {}});
+    ASSERT_FALSE(read);
+    EXPECT_EQ(read.error().code, ErrorCode::no_answer);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "connection refused", read.error().message);
+}
+
 TEST(RegistryRead, StartsAgainIfItsPagesComeFromTwoVersionsOfTheTree) {
     std::uint64_t asked = 0;
     const auto member = [&](const wire::Inspect& question) -> Result<QueryClient::Answer> {
