@@ -144,6 +144,7 @@ int run_restore(const BackupOptions& options) {
         << "Start one member there, with --group " << group << " --size " << backup->size
         << (backup->size == 2 ? " (and --pair, if the group was a pair)" : "")
         << ". It leads alone until others join.\n"
+        << "The backup lacks later maintenance orders: check that the member's program may run.\n"
         << (group == backup->group
                 ? "First stop all members of the old group, and run `quorate repair` on their "
                   "directories.\nDo not restore on them too. For a drill beside the running "

@@ -19,13 +19,18 @@ std::optional<OrderStorage> storage_of(const MemberInfo& member) {
 }
 
 bool has_stored(const OrderStorage& storage, const MaintenanceOrder& order) {
-    return storage.kind == OrderStorage::Kind::file && storage.stamp >= order.stamp;
+    return storage.stamp >= order.stamp;
+}
+
+bool has_working_file(const OrderStorage& storage) {
+    return storage.kind == OrderStorage::Kind::file ||
+           (storage.kind == OrderStorage::Kind::log && storage.error == 0);
 }
 
 /// Returns why the member that `order` names has not stored it, and the next step.
 std::string why_not_stored(const std::optional<OrderStorage>& storage) {
     if (!storage) return "is not in the group, and can store the order only once it has returned";
-    switch (storage->kind) {
+    switch (storage->error != 0 ? OrderStorage::Kind::failed : storage->kind) {
         case OrderStorage::Kind::unknown:
             return "runs Quorate 0.4.0, which keeps no copy of the order";
         case OrderStorage::Kind::none:
@@ -43,7 +48,7 @@ std::string why_not_stored(const std::optional<OrderStorage>& storage) {
 bool is_being_stored(const MaintenanceOrder& order, const GroupStatus& status) {
     return std::ranges::any_of(status.members, [&](const MemberInfo& member) {
         const auto storage = storage_of(member);
-        return storage && storage->kind == OrderStorage::Kind::file && !has_stored(*storage, order);
+        return storage && has_working_file(*storage) && !has_stored(*storage, order);
     });
 }
 
@@ -64,12 +69,14 @@ std::string what_undoes(const MaintenanceOrder& order, const GroupStatus& status
     // An ended order can return only from the member's own outdated file. Any other member's copy
     // supersedes that. But a program may start before another member has restored an order.
     const bool has_no_file = is_old || (own && own->kind == OrderStorage::Kind::none);
-    const bool lasts =
-        is_durable || (order.on ? own && has_stored(*own, order) : has_copy || has_no_file);
+    const bool is_stored = order.on ? own && has_stored(*own, order) : has_copy || has_no_file;
+    // A durable group's log keeps the order, so only a fault of the member's file is worth a
+    // warning.
+    const bool lasts = is_stored || (is_durable && (!own || has_no_file));
     std::string text;
     if (!lasts) {
-        text = std::string(is_volatile ? "" : "unless the group is durable, ") +
-               "a restart of all members can " +
+        text = std::string(is_volatile || is_durable ? "" : "unless the group is durable, ") +
+               (is_durable ? "a recovery or a restore can " : "a restart of all members can ") +
                (order.on ? "end the maintenance" : "bring the maintenance back") + ", because " +
                order.name + ' ' + why_not_stored(own);
     }

@@ -9,6 +9,7 @@
 #include "apps/standby/order_lifetime.h"
 #include "standby/control.h"
 #include "standby/json.h"
+#include "support/stale_advice.h"
 
 namespace quorate::apps {
 
@@ -89,6 +90,7 @@ private:
     const MemberInfo* find(const std::string& name) const {
         const MemberInfo* found = nullptr;
         for (const MemberInfo& member : status_.members) {
+            if (namesake_ && namesake_->name == name && namesake_->id != member.id) continue;
             if (member.name == name &&
                 (found == nullptr || follows_orders(member) || !follows_orders(*found)))
                 found = &member;
@@ -100,6 +102,14 @@ private:
         return std::ranges::count_if(status_.members, [&](const MemberInfo& member) {
                    return member.name == name && follows_orders(member);
                }) > 1;
+    }
+    /// Returns whether all programs called `name` understand Control::chosen_id.
+    bool can_choose_by_id(const std::string& name) const {
+        return std::ranges::none_of(status_.members, [&](const MemberInfo& member) {
+            const auto program =
+                member.name == name ? standby::published_program(member) : std::nullopt;
+            return program && program->storage.kind == standby::OrderStorage::Kind::unknown;
+        });
     }
     std::optional<ProgramStatus> program_of(const std::string& name) const {
         const MemberInfo* member = find(name);
@@ -117,7 +127,7 @@ private:
     std::string describe(const MemberInfo& member) const;
     std::string describe(const std::string& name) const;
     std::string describe_all() const;
-    std::string choose_target(const Control& control) const;
+    std::string choose_target(const Control& control);
     void check_maintenance(const std::string& name, bool on);
     void print(const std::string& name, const std::string& text,
                const Json& more = Json::object()) const;
@@ -127,6 +137,8 @@ private:
     std::string group_;
     std::string key_file_;
     GroupStatus status_;
+    /// The target of a switch-over, if it shares its name. find() then ignores the others.
+    std::optional<MemberInfo> namesake_;
 };
 
 Steering::Stored Steering::read_control() {
@@ -134,7 +146,8 @@ Steering::Stored Steering::read_control() {
     if (!read) {
         // An order must not rest on an outdated copy, so omit the advice to accept one.
         Error error = read.error();
-        error.message = error.message.substr(0, error.message.find(". To accept a copy"));
+        if (error.message.ends_with(support::stale_advice))
+            error.message.resize(error.message.size() - support::stale_advice.size());
         throw Error(std::move(error));
     }
     if (read->nodes.empty()) return {};
@@ -210,21 +223,23 @@ void Steering::require_program(const std::string& name) const {
         throw Refusal{group_ + " has no member named " + quoted(name) + ": " + describe_all()};
     if (is_ambiguous(name)) {
         throw Refusal{"several members are named " + quoted(name) +
-                      ": give each its own --name, or retry if one has just restarted"};
+                      " (the default name is HOST:PORT): give each its own --name, or retry if one "
+                      "has just restarted"};
     }
     if (!program_of(name)) throw Refusal{name + " runs no program: " + describe_all()};
 }
 
-std::string Steering::choose_target(const Control& control) const {
+std::string Steering::choose_target(const Control& control) {
     if (options_.to.empty()) {
         std::optional<std::string> ambiguous;
         for (const MemberInfo& member : status_.members) {
-            if (is_ambiguous(member.name)) {
-                ambiguous = member.name;
-            } else if (is(member.name, ProgramState::ready) &&
-                       !control.maintenance.contains(member.name)) {
-                return member.name;
-            }
+            const auto program = standby::program_of(member, status_);
+            if (!program || program->state != ProgramState::ready ||
+                control.maintenance.contains(member.name))
+                continue;
+            if (!is_ambiguous(member.name)) return member.name;
+            if (can_choose_by_id(member.name)) return namesake_.emplace(member).name;
+            ambiguous = member.name;
         }
         if (ambiguous) require_program(*ambiguous);
         throw Refusal{"no standby is ready: " + describe_all()};
@@ -243,6 +258,7 @@ void Steering::switch_over() {
     const std::uint64_t restarts = program_of(target)->restarts;
     change_control([&](Control& control, std::int64_t /*stamp*/) {
         control.chosen = target;
+        control.chosen_id = namesake_ ? namesake_->id : MemberId{};
         control.keys[target] = key_file_;
     });
     bool is_withdrawn = false;

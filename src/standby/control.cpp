@@ -1,6 +1,7 @@
 #include "standby/control.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "standby/json.h"
@@ -40,16 +41,20 @@ Control decode_control(std::string_view data) {
     const Json json = parse_object(data);
     auto stamps = field_or<std::map<std::string, std::int64_t>>(json, "stamps", {});
     for (auto& [name, stamp] : stamps) stamp = std::clamp<std::int64_t>(stamp, 1, latest_time_ms);
+    const auto id = field_or<std::array<std::uint64_t, 2>>(json, "chosen_id", {});
     return {.maintenance = field_or<std::set<std::string>>(json, "maintenance", {}),
             .chosen = field_or<std::string>(json, "chosen", ""),
             .keys = field_or<std::map<std::string, std::string>>(json, "keys", {}),
-            .stamps = std::move(stamps)};
+            .stamps = std::move(stamps),
+            .chosen_id = {id[0], id[1]}};
 }
 
 std::string encode(const Control& control) {
     Json json{{"maintenance", control.maintenance},
               {"chosen", control.chosen},
               {"stamps", control.stamps}};
+    if (!control.chosen.empty() && control.chosen_id)
+        json["chosen_id"] = std::array{control.chosen_id.high, control.chosen_id.low};
     for (const auto& [name, key] : control.keys) {
         if (!key.empty() && (name == control.chosen || control.maintenance.contains(name)))
             json["keys"][name] = key;

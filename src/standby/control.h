@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "quorate/id.h"
 #include "quorate/registry.h"
 
 namespace quorate::standby {
@@ -34,7 +35,12 @@ struct Control {
     /// A timestamp in ms for the latest `maintenance on` or `off` of each name. Of two copies of
     /// the orders, the greater stamp decides. Release 0.4.0 drops this field when it writes.
     std::map<std::string, std::int64_t> stamps = {};
+    /// Identifies the chosen member if several have its name. Release 0.4.0 ignores this field.
+    MemberId chosen_id = {};
 
+    bool chooses(const std::string& name, MemberId id) const {
+        return !chosen.empty() && name == chosen && (!chosen_id || id == chosen_id);
+    }
     /// Returns the entry of `stamps` for `name`, or 0.
     std::int64_t stamp_of(const std::string& name) const;
     /// Returns the greatest stamp, or 0.

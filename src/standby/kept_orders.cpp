@@ -12,26 +12,50 @@ namespace {
 
 constexpr Duration between_failed_writes = std::chrono::seconds(1);
 
+/// Returns the orders in a file, or nullopt if it is damaged. Ignores unknown fields.
+std::optional<Control> decode_file(const std::string& content) {
+    const Json json = parse_object(content);
+    Control orders = decode_control(content);
+    const Json decoded = parse_object(encode(orders));
+    for (const char* field : {"maintenance", "stamps"}) {
+        if (!json.contains(field) || json.at(field) != decoded.at(field)) return std::nullopt;
+    }
+    return orders;
+}
+
 }  // namespace
 
 void KeptOrders::load(const std::string& name) {
-    if (file_ == nullptr || !file_->initial_content()) return;
-    const std::string& content = *file_->initial_content();
-    const Json json = parse_object(content);
-    orders_ = decode_control(content);
-    agreed_ = {.created_at = field_or<std::uint64_t>(json, "created_at", 0),
-               .changed_at = field_or<std::uint64_t>(json, "changed_at", 0)};
-    // The file is intact if decoding has ignored nothing.
-    if (parse_object(encode_file()) == json) {
+    if (file_ == nullptr) return;
+    const std::optional<std::string>& content = file_->initial_content();
+    const std::optional<Control> own = content ? decode_file(*content) : std::nullopt;
+    if (own) {
+        const Json json = parse_object(*content);
+        orders_ = *own;
+        agreed_ = {.created_at = field_or<std::uint64_t>(json, "created_at", 0),
+                   .changed_at = field_or<std::uint64_t>(json, "changed_at", 0)};
         stored_stamp_ = orders_.latest_stamp();
-        return;
     }
-    host_.warn("the file " + file_->path() + " is damaged or unreadable, and may have held a " +
-               "maintenance order. Unless the group knows a later order, this member stays in " +
-               "maintenance until `quorate maintenance off`");
-    orders_ = {};
-    agreed_ = {};
-    orders_.set_maintenance(name, true, 1, {});
+    const std::optional<std::string>& former_content = file_->former_content();
+    const std::optional<Control> former =
+        former_content ? decode_file(*former_content) : std::nullopt;
+    if (former) {
+        for (const auto& [each, stamp] : former->stamps) {
+            if (stamp <= orders_.stamp_of(each)) continue;
+            orders_.set_maintenance(each, former->maintenance.contains(each), stamp,
+                                    former->key_behind(each));
+            needs_write_ = true;
+        }
+    }
+    // The former file is never rewritten, so its damage counts only until the own file exists.
+    if (own || (!content && (former || !former_content))) return;
+    host_.warn(
+        "the file " + file_->path() +
+        (content ? "" : " is missing, and its copy in $STATE_DIRECTORY") +
+        " is damaged or unreadable, and may have held a maintenance order. This member stays " +
+        "in maintenance until `quorate maintenance off`");
+    orders_.set_maintenance(name, true, std::max(host_.wall_clock_ms(), orders_.latest_stamp() + 1),
+                            {});
     needs_write_ = true;
 }
 
@@ -47,8 +71,9 @@ Control KeptOrders::merge(std::string_view data, const Revision& revision) {
     Control merged = found;
     for (const std::string& name : found.maintenance) {
         if (found.stamps.contains(name)) continue;
-        const bool is_known = orders_.maintenance.contains(name);
-        merged.set_maintenance(name, true, is_known ? orders_.stamp_of(name) : stamp_of_write(name),
+        // The order may have been ended and given again since this member stored it.
+        const std::int64_t known = orders_.maintenance.contains(name) ? orders_.stamp_of(name) : 0;
+        merged.set_maintenance(name, true, std::max(known, stamp_of_write(name)),
                                found.key_behind(name));
     }
     const bool ends_unlisted = is_later && !parse_object(data).contains("stamps");

@@ -41,7 +41,7 @@ struct OrderStorage {
         none,     ///< the member has no directory
         file,
         failed,  ///< the last write of the file has failed
-        log,     ///< the group is durable
+        log,     ///< the group is durable; `stamp` and `error` describe the additional file
     };
     Kind kind = Kind::unknown;
     std::int64_t stamp = 0;  ///< with `file`: Control::latest_stamp() of the stored orders

@@ -229,6 +229,7 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
 
 void SharedState::update(Duration now, const GroupStatus& status) {
     if (name_.empty()) return;  // The file has not been loaded.
+    id_ = status.id;
     const bool has_new_control = read(control_node_);
     if (has_new_control) merge_control();
     kept_.update(now);

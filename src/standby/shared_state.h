@@ -39,10 +39,15 @@ public:
 
     /// Returns this member's name, or an empty string before set_name().
     const std::string& name() const { return name_; }
+    /// Returns true if a switch-over has chosen this member.
+    bool is_chosen() const { return control_.chooses(name_, id_); }
     const Control& control() const { return control_; }
     bool is_in_maintenance() const { return control_.maintenance.contains(name_); }
     OrderStorage storage() const {
-        return is_durable_ ? OrderStorage{OrderStorage::Kind::log} : kept_.storage();
+        OrderStorage result = kept_.storage();
+        if (is_durable_ && result.kind != OrderStorage::Kind::none)
+            result.kind = OrderStorage::Kind::log;
+        return result;
     }
     /// Returns true while a volatile group is so new that another member may still join it and
     /// restore the orders from before a reset. The program must not be activated meanwhile.
@@ -94,6 +99,7 @@ private:
 
     Host& host_;
     std::string name_;
+    MemberId id_;
     KnownNode control_node_{control_path};
     KnownNode history_node_{switchovers_path};
     KeptOrders kept_;

@@ -20,7 +20,7 @@ bool is_ready(const MemberInfo& member, const GroupStatus& status) {
 }  // namespace
 
 bool Succession::is_chosen() const {
-    return !shared_.name().empty() && shared_.control().chosen == shared_.name();
+    return shared_.is_chosen();
 }
 
 std::uint8_t Succession::priority(std::uint8_t usual) const {
@@ -37,12 +37,13 @@ void Succession::activation_began() {
 /// Withdraws the choice of another member if that member has lost or missed its activation, or is
 /// no longer ready. Otherwise it would take over later, when no operator expects it.
 bool Succession::withdraws_choice(const GroupStatus& status) {
-    const std::string& chosen = shared_.control().chosen;
-    if (chosen.empty()) return false;
-    const bool is_pending = shared_.control_revision() != revision_at_begin_ &&
-                            std::ranges::any_of(status.members, [&](const MemberInfo& member) {
-                                return member.name == chosen && is_ready(member, status);
-                            });
+    const Control& control = shared_.control();
+    if (control.chosen.empty()) return false;
+    const bool is_pending =
+        shared_.control_revision() != revision_at_begin_ &&
+        std::ranges::any_of(status.members, [&](const MemberInfo& member) {
+            return control.chooses(member.name, member.id) && is_ready(member, status);
+        });
     if (!is_pending) shared_.withdraw_choice();
     return !is_pending;
 }
@@ -65,7 +66,7 @@ std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupS
         return std::nullopt;
     }
     if (!control.chosen.empty()) {
-        if (next->name != control.chosen) return std::nullopt;
+        if (!control.chooses(next->name, next->id)) return std::nullopt;
         return Ending{Cause::planned, "quorate switchover", control.key_behind(control.chosen)};
     }
     const Duration delay = program ? program->preempt_after : before_yielding_to_unknown;

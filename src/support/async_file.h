@@ -15,6 +15,8 @@ public:
     /// Returns the content at the time of opening, or nullopt if there was no file. The content of
     /// an unreadable file is empty.
     virtual const std::optional<std::string>& initial_content() const = 0;
+    /// Like initial_content(), for a file of the same name in a directory that was used earlier.
+    virtual const std::optional<std::string>& former_content() const = 0;
     /// Starts to replace the file atomically and durably. No other write may be in progress.
     virtual void write(std::string content) = 0;
     /// Returns nullopt while the last write is in progress, and then 0 or its errno value.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,23 +38,21 @@ public:
     /// Starts a thread, or throws std::system_error.
     using Start = Thread (*)(std::function<void()>);
 
-    /// Blocks while it reads the file.
+    /// Blocks while it reads the file, and its namesake in $STATE_DIRECTORY (former_content()).
     ThreadedFile(const std::string& directory, const std::string& name, Start start)
-        : directory_(absolute(directory)), path_(directory_ + '/' + name), start_(start) {
-        struct stat found {};
-        if (stat(path_.c_str(), &found) != 0 && errno != EIO) return;
-        std::string& content = initial_content_.emplace();
-        constexpr off_t max_bytes = 1 << 20;
-        if (!S_ISREG(found.st_mode) || found.st_size > max_bytes) return;
-        const Descriptor file([this] { return open(path_.c_str(), O_RDONLY | O_CLOEXEC); });
-        content.resize(static_cast<std::size_t>(found.st_size));
-        if (read(file.get(), content.data(), content.size()) != found.st_size) content.clear();
+        : directory_(absolute(directory)),
+          path_(directory_ + '/' + name),
+          start_(start),
+          initial_content_(read_file(path_)) {
+        if (const std::string former = state_directory({}); !former.empty() && former != directory)
+            former_content_ = read_file(former + '/' + name);
     }
     /// Waits for a write in progress.
     ~ThreadedFile() override { join(); }
 
     const std::string& path() const override { return path_; }
     const std::optional<std::string>& initial_content() const override { return initial_content_; }
+    const std::optional<std::string>& former_content() const override { return former_content_; }
 
     void write(std::string content) override {
         outcome_ = in_progress;
@@ -71,6 +70,7 @@ public:
 
 private:
     static constexpr int in_progress = -1;
+    static constexpr mode_t mode = 0600;
 
     /// The working directory may change before a write.
     static std::string absolute(const std::string& path) {
@@ -79,16 +79,54 @@ private:
         return failed ? path : result.string();
     }
 
+    static std::optional<std::string> read_file(const std::string& path) {
+        struct stat found {};
+        if (stat(path.c_str(), &found) != 0)
+            return errno == ENOENT || errno == ENOTDIR ? std::nullopt
+                                                       : std::optional(std::string());
+        constexpr off_t max_bytes = 1 << 20;
+        if (!S_ISREG(found.st_mode) || found.st_size > max_bytes) return std::string();
+        const Descriptor file([&] { return open(path.c_str(), O_RDONLY | O_CLOEXEC); });
+        std::string content(static_cast<std::size_t>(found.st_size), '\0');
+        if (read(file.get(), content.data(), content.size()) != found.st_size) content.clear();
+        return content;
+    }
+
     void join() {
         if (thread_.joinable()) thread_.join();
     }
 
     /// Returns 0 or an errno value.
     int replace(std::string_view bytes) const {
-        // The name is unique, because several processes may share the directory.
-        std::string temporary = path_ + ".XXXXXX";
-        const Descriptor file([&] { return mkostemp(temporary.data(), O_CLOEXEC); });
-        if (!file) return errno;
+        // The name is fixed, so the next write reuses a file that a power loss has left behind.
+        const std::string temporary = path_ + ".next";
+        for (;;) {
+            const Descriptor file([&] {
+                return open(temporary.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode);
+            });
+            if (!file) return errno;
+            // Several processes may share the directory. The lock's previous holder has renamed
+            // the file that it wrote. Unlock explicitly, because a child may share the descriptor.
+            const bool is_locked = flock(file.get(), LOCK_EX) == 0;
+            if (!is_locked && errno == EINTR) continue;
+            const bool is_own = !is_locked || !was_renamed(file, temporary);
+            const int error = is_own ? write_and_rename(file, temporary, bytes) : 0;
+            flock(file.get(), LOCK_UN);
+            if (is_own) return error;
+        }
+    }
+
+    static bool was_renamed(const Descriptor& file, const std::string& path) {
+        struct stat opened {};
+        struct stat named {};
+        if (stat(path.c_str(), &named) != 0) return errno == ENOENT;
+        return fstat(file.get(), &opened) == 0 && opened.st_ino != named.st_ino;
+    }
+
+    int write_and_rename(const Descriptor& file, const std::string& temporary,
+                         std::string_view bytes) const {
+        fchmod(file.get(), mode);  // overrides the umask; fails on file systems without modes
+        if (ftruncate(file.get(), 0) != 0) return errno;
         while (!bytes.empty()) {
             const ssize_t count = ::write(file.get(), bytes.data(), bytes.size());
             if (count <= 0) break;
@@ -109,7 +147,8 @@ private:
     const std::string directory_;
     const std::string path_;
     const Start start_;
-    std::optional<std::string> initial_content_;
+    const std::optional<std::string> initial_content_;
+    std::optional<std::string> former_content_;
     std::atomic<int> outcome_{0};
     Thread thread_;
 };

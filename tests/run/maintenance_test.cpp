@@ -138,6 +138,44 @@ TEST_F(Maintenance, SaysWhatEndsItWithoutAUsableDirectory) {
     EXPECT_TRUE(eventually([&] { return order({"on", "anna"}).empty(); }));
 }
 
+TEST_F(Maintenance, OutlastsAChangeToADataDirectory) {
+    start_pair();
+    order({"on", "anna"});
+    cut_power("--data-dir " + file("third"));
+    start("anna", "--priority 2 --data-dir " + file("anna"));
+    has_state_directory = false;
+    start("bert", "--data-dir " + file("bert"));
+    EXPECT_TRUE(becomes("anna", "maintenance"));
+    EXPECT_FALSE(has_run_again("anna"));
+}
+
+TEST_F(Maintenance, IsAssumedIfTheFileCannotBeExamined) {
+    std::filesystem::create_directory(file("anna.state"));
+    std::filesystem::create_symlink("orders-test.A.json", file("anna.state/orders-test.A.json"));
+    start("anna");
+    EXPECT_TRUE(becomes("anna", "maintenance"));
+    order({"off", "anna"});
+    EXPECT_TRUE(becomes("anna", "active"));
+}
+
+TEST_F(Maintenance, ReportsAFailedWriteOfADurableMemberAndReusesTheTemporaryFile) {
+    start_third("--data-dir " + file("third"));
+    start_pair("--data-dir " + file("anna"), "--data-dir " + file("bert"));
+    const std::string stored = file("anna/orders-test.A.json");
+    const std::string temporary = stored + ".next";
+    std::filesystem::create_directory(temporary);
+    EXPECT_PRED_FORMAT2(
+        IsSubstring, "a recovery or a restore can end the maintenance, because anna cannot store",
+        order({"on", "anna"}));
+    std::ofstream(file("leftover")) << std::string(1000, 'x');
+    std::filesystem::remove(temporary);
+    std::filesystem::rename(file("leftover"), temporary);
+    EXPECT_TRUE(eventually([&] { return order({"on", "anna"}).empty(); }));
+    EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(temporary); }));
+    EXPECT_TRUE(Json::accept(contents_of(stored)));
+    EXPECT_EQ(std::filesystem::status(stored).permissions(), std::filesystem::perms{0600});
+}
+
 TEST(MaintenanceName, MustNotContainTheProcessId) {
     for (const char* command : {"run $alone -- sleep 600", "member $alone"}) {
         Process member(shell(std::string("exec $quorate ") + command));

@@ -70,16 +70,21 @@ TEST_F(StandbySteering, SwitchoverRejectsStoppingTargetAndMaintenanceWarnsWithou
     remove("busy");
 }
 
-TEST_F(StandbySteering, RefusesOrdersForANameThatTwoProgramsShare) {
+TEST_F(StandbySteering, ObeysOnlyOrdersWithoutANameIfTwoProgramsShareOne) {
     start("anna");
     ASSERT_TRUE(becomes("anna", "active"));
     start("anna+2");
     ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
-    for (const Arguments& order : {Arguments{"switchover"}, Arguments{"switchover", "--to", "anna"},
-                                   Arguments{"maintenance", "on", "anna"}}) {
+    for (const Arguments& order :
+         {Arguments{"switchover", "--to", "anna"}, Arguments{"maintenance", "on", "anna"}}) {
         expect_refused(order, "several members are named");
     }
     EXPECT_EQ(log_until("anna up"), "anna up\n");
+    EXPECT_EQ(command({"switchover"}).status, 0);
+    EXPECT_EQ(log_until("anna+2 up"), "anna up\nanna down\nanna+2 up\n");
+    ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    EXPECT_EQ(command({"switchover"}).status, 0);
+    EXPECT_TRUE(log_until("anna up").ends_with("anna+2 down\nanna up\n"));
 }
 
 TEST_F(StandbySteering, ObeysOrdersForANameThatAMemberWithoutAProgramShares) {

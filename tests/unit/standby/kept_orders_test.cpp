@@ -18,6 +18,7 @@ using Names = std::set<std::string>;
 struct FileInMemory final : support::AsyncFile {
     const std::string& path() const override { return name; }
     const std::optional<std::string>& initial_content() const override { return content; }
+    const std::optional<std::string>& former_content() const override { return former; }
     void write(std::string bytes) override {
         if (result == 0) content = std::move(bytes);
     }
@@ -25,6 +26,7 @@ struct FileInMemory final : support::AsyncFile {
 
     std::string name = "orders";
     std::optional<std::string> content;
+    std::optional<std::string> former;
     std::optional<int> result = 0;
 };
 
@@ -56,7 +58,7 @@ private:
     void publish(std::string_view /*topic*/, std::string /*data*/) override {}
     bool set_property(const char* /*name*/, std::string /*value*/) override { return true; }
     void warn(const std::string& text) override { warnings.push_back(text); }
-    std::int64_t wall_clock_ms() override { return 0; }
+    std::int64_t wall_clock_ms() override { return 100; }
 };
 
 TEST_F(KeptOrdersOfAnna, NeedNoFileWithoutOrders) {
@@ -106,8 +108,35 @@ TEST_F(KeptOrdersOfAnna, CountAsMaintenanceIfTheFileIsDamaged) {
         restart();
         EXPECT_EQ(warnings.size(), 1U) << content;
         EXPECT_EQ(read("", 0, 0).maintenance, Names{"anna"});
-        EXPECT_EQ(read(off, 1, 2).maintenance, Names{});
+        EXPECT_EQ(read(off, 1, 2).maintenance, Names{"anna"}) << "an earlier order";
+        EXPECT_EQ(read(R"({"stamps":{"anna":101}})", 1, 3).maintenance, Names{});
     }
+}
+
+TEST_F(KeptOrdersOfAnna, SurviveUnknownFieldsInTheFile) {
+    file.content = R"({"maintenance":["bert"],"stamps":{"bert":50},"future":1})";
+    restart();
+    EXPECT_EQ(read("", 0, 0).maintenance, Names{"bert"});
+    EXPECT_TRUE(warnings.empty());
+}
+
+TEST_F(KeptOrdersOfAnna, IncludeOnlyLaterOrdersOfTheFormerFile) {
+    file.former = on;
+    restart();
+    EXPECT_EQ(read("", 0, 0).maintenance, Names{"anna"});
+    read(off, 1, 2);
+    for (const char* former : {on, "damaged"}) {
+        file.former = former;
+        restart();
+        EXPECT_EQ(read("", 0, 0).maintenance, Names{}) << former;
+    }
+}
+
+TEST_F(KeptOrdersOfAnna, TakeTheTimeOfAnOrderThatIsRepeatedWithoutAStamp) {
+    read(on, 1, 2);
+    restart();
+    EXPECT_GT(read(R"({"maintenance":["anna"]})", 7, 70).stamp_of("anna"),
+              decode_control(off).stamp_of("anna"));
 }
 
 TEST_F(KeptOrdersOfAnna, AreReportedAsStoredOnlyAfterASuccessfulWrite) {
