@@ -94,7 +94,7 @@ void Raft::lead_as_founder(Moment now) {
 /// Pre-vote (section 9.6): the term rises only where an election can be won.
 void Raft::start_pre_vote(Moment now, Trigger trigger) {
     if (role_ == Role::candidate || !may_campaign(now, 0)) return;
-    campaign_.voters_write_time = {};
+    campaign_.write_times.clear();
     role_ = Role::pre_candidate;
     leader_ = {};
     trigger_ = trigger;
@@ -138,7 +138,7 @@ void Raft::start_candidacy(Moment now, Trigger trigger, Term handed_on) {
         return;
     }
     campaign_.repeat_at = now.monotonic + slow_write();
-    campaign_.repeat_until = now.monotonic + allowance_for(campaign_.voters_write_time);
+    campaign_.repeat_until = now.monotonic + allowance_for(voters_write_time());
     campaign_.request.term = hard_state_.term;
     campaign_.request.handed_on = handed_on;
     campaign_.request.sent = now.elapsed;
@@ -152,8 +152,7 @@ void Raft::prolong_candidacy(Moment now) {
     const bool is_saving = is_saving_hard_state();
     if (is_saving) {
         // The voters have not been asked yet, and their disks may be as slow as this one.
-        const Nanos write_time =
-            std::max(campaign_.voters_write_time, now.monotonic - writing_since());
+        const Nanos write_time = std::max(voters_write_time(), now.monotonic - writing_since());
         campaign_.repeat_until = now.monotonic + slow_write() + allowance_for(write_time);
     }
     if (now.monotonic >= campaign_.repeat_until) {

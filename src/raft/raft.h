@@ -393,7 +393,8 @@ private:
                                     const ElectionRequest& request) const;
     VoteRefusal refusal_within_term(MemberId from, const ElectionRequest& request) const;
     bool won(Moment now) const;
-    void note_refusal(MemberId from, const ElectionReply& reply);
+    void note_refusal(Moment now, MemberId from, const ElectionReply& reply);
+    Nanos voters_write_time() const;
 
     // ---- promise.cpp: promises, stickiness, the age of answers, the dead ----
     bool withholding(Moment now) const { return now.raw < options_.withhold_until; }
@@ -647,8 +648,9 @@ private:
         std::vector<MemberId> opponents;  ///< voters that have refused it in this term
         Nanos end = base::long_ago;
         ElectionRequest request;
-        /// The longest write time that a voter has reported since the last pre-vote began.
-        Nanos voters_write_time{};
+        /// The longest write time that each voter has reported since the last pre-vote began,
+        /// unless it has since refused its vote. A transfer's estimate has the null id.
+        std::map<MemberId, Nanos> write_times;
         Nanos repeat_at = base::never;        ///< when prolong_candidacy() runs next
         Nanos repeat_until = base::long_ago;  ///< when the voters should have saved their votes
     } campaign_;

@@ -161,7 +161,7 @@ void Raft::hand_on_to_preferred(Moment now) {
 void Raft::on_timeout_now(Moment now, MemberId from, const TimeoutNow& order) {
     if (order.term != hard_state_.term || from != leader_) return;
     former_leases_.handed_on(order.term);
-    campaign_.voters_write_time = order.write_time;
+    campaign_.write_times = {{MemberId{}, order.write_time}};
     start_candidacy(now, Trigger::transfer, order.term);
 }
 

@@ -67,11 +67,11 @@ void Raft::on_election_request(Moment now, MemberId from, const ElectionRequest&
 void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& reply) {
     if (!configuration().is_voter(from) || reply.sent > now.elapsed) return;
     note_life(from, reply.sent);
-    if (reply.granted)
-        campaign_.voters_write_time = std::max(campaign_.voters_write_time, reply.write_time);
+    if (reply.granted && reply.write_time > Nanos{})
+        campaign_.write_times[from] = std::max(campaign_.write_times[from], reply.write_time);
     if (role_ != Role::pre_candidate && role_ != Role::candidate) return;
     if (!reply.granted) {
-        note_refusal(from, reply);
+        note_refusal(now, from, reply);
         if (reply.term <= hard_state_.term) return;
         // The proof that the leader is dead still stands: go on asking, in the later term.
         const std::optional<Succession> going_on = following_.succession;
@@ -100,7 +100,7 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
 
 /// Stops prolonging a candidacy that can no longer win, as after a split vote. Its repeated
 /// requests would renew the promises of its voters, and so delay the next term.
-void Raft::note_refusal(MemberId from, const ElectionReply& reply) {
+void Raft::note_refusal(Moment now, MemberId from, const ElectionReply& reply) {
     // A voter that is still in an earlier term, or in its startup wait, may grant a later request.
     // A `stale_term` refusal answers the request of an earlier candidacy.
     const bool is_final = reply.term == hard_state_.term &&
@@ -112,6 +112,17 @@ void Raft::note_refusal(MemberId from, const ElectionReply& reply) {
         return !is_among(id, campaign_.opponents) && !is_dead(id);
     };
     if (!is_quorum(configuration(), may_grant)) campaign_.repeat_at = base::never;
+    // The other voters may be silent instead of slow, so stop waiting for this one's disk.
+    campaign_.write_times.erase(from);
+    campaign_.repeat_until = std::min(
+        campaign_.repeat_until, now.monotonic + slow_write() + allowance_for(voters_write_time()));
+}
+
+/// Returns the longest write time among the voters that may still grant their votes.
+Nanos Raft::voters_write_time() const {
+    Nanos longest{};
+    for (const auto& [voter, time] : campaign_.write_times) longest = std::max(longest, time);
+    return longest;
 }
 
 /// Every grant is looked at each time: one that has grown too old doesn't count any more (rule 1).

@@ -173,6 +173,24 @@ TEST(Election, ACandidateWaitsForSlowDisksOnlyWhileItCanWin) {
     EXPECT_GT(candidacy_after(stale_term, 1, true), 4s);
 }
 
+TEST(Election, ACandidateStopsWaitingForTheSlowDiskOfAVoterThatHasRefused) {
+    Solo solo(timing(1), founding(members({1, 2, 3})));
+    while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
+    ElectionReply reply;
+    reply.term = 1;
+    reply.sent = solo.now.elapsed;
+    reply.write_time = 2s;
+    reply.pre_vote = reply.granted = true;
+    solo.hear(2, reply);
+    ASSERT_EQ(solo.raft.role(), Role::candidate);
+    const Nanos began = solo.now.monotonic;
+    reply.pre_vote = reply.granted = false;
+    reply.refusal = VoteRefusal::voted_already;
+    solo.hear(2, reply);
+    while (solo.raft.role() == Role::candidate) solo.wait_for_timer();
+    EXPECT_EQ(solo.now.monotonic - began, 150ms) << "voter 3 is silent, and not known to be slow";
+}
+
 TEST(Election, AVoteOlderThanElectionMinDoesNotCount) {
     Solo solo(timing(1), founding(members({1, 2, 3, 4, 5})));
     while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
