@@ -170,12 +170,19 @@ Result<KeptData> inspect_data(const std::string& path) {
 }
 
 std::optional<std::uint32_t> storage::read_stored_size(const std::string& path) {
+    std::error_code unreadable;
+    if (!std::filesystem::exists(path, unreadable) && !unreadable) return std::nullopt;
     auto folder = RealFolder::open_read_only(path);
-    if (!folder) return std::nullopt;
-    const auto metadata_file = find_metadata(**folder, path);
-    if (!metadata_file) return std::nullopt;
-    const auto machine = apply_all(quorate::survey(**folder, metadata_file->metadata.owner).stored);
-    return machine ? std::optional(machine->coming_size()) : std::nullopt;
+    if (!folder) return 0;
+    const auto metadata = read_metadata(**folder, path);
+    if (!metadata) return 0;
+    if (*metadata) {
+        const Survey found = quorate::survey(**folder, (*metadata)->owner);
+        if (found.damage || (*folder)->obstacle()) return 0;
+        if (const auto machine = apply_all(found.stored)) return machine->coming_size();
+    }
+    if (is_gone(**folder, only_joins)) return std::nullopt;
+    return 0;
 }
 
 Result<std::string> repair_data(const std::string& path) {

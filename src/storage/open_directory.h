@@ -31,7 +31,8 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
                                           base::Random& random, std::function<void()> wake);
 
 /// Returns the size that the group in the directory `path` requires of its members, or nullopt if
-/// the directory holds no readable state. Blocks while it reads all data, and changes nothing.
+/// the directory's member has never joined. Returns 0 if the directory cannot tell, because it is
+/// unreadable, damaged or repaired. Blocks while it reads all data, and changes nothing.
 std::optional<std::uint32_t> read_stored_size(const std::string& path);
 
 }  // namespace quorate::storage

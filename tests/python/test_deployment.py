@@ -101,6 +101,38 @@ def test_a_data_directory_states_the_size_once_it_records_one(tmp_path):
         assert coordinator.join_group("plant", "A", **durable) is group
 
 
+def test_a_damaged_directory_is_reported_or_repaired_without_a_stated_size(tmp_path):
+    def start(number, **fields):
+        hosts[number] = quorate.Coordinator(beacon="", seeds=[LAN], security=TRUST)
+        return hosts[number].join_group("plant", "A", listen=f"tcp://10.0.0.1:{5600 + number}", timing=CALM,
+                                        durable=True, data_dir=str(tmp_path / str(number)), **fields)
+
+    hosts = {}
+    try:
+        groups = [start(number, size=4) for number in range(4)]
+        until(lambda: all(group.status().may_fail == 1 and group.size() == 4 for group in groups), *hosts.values())
+        hosts[3].close()
+        for snapshot in (tmp_path / "3").glob("state-*"):
+            snapshot.write_bytes(b"damaged")
+        with pytest.raises(quorate.Error) as refused:
+            start(3)
+        assert refused.value.code == quorate.ErrorCode.unusable_data
+        repaired = start(3, auto_repair=True)
+        until(lambda: repaired.status().quorum and repaired.spec().size == 4, *hosts.values())
+    finally:
+        for host in hosts.values():
+            host.close()
+
+
+def test_an_observer_without_a_size_is_refused_for_the_field_that_differs():
+    with quorate.Coordinator(beacon="") as member, quorate.Coordinator(beacon="", seeds=[LAN]) as observer:
+        member.join_group("plant", "A", size=1, listen=LAN, security=TRUST)
+        refusals = []
+        observer.join_group("plant", "A", role=quorate.Role.observer, listen="tcp://10.0.0.1:0", security=TRUST,
+                            timing=CALM).on_refused(refusals.append)
+        assert "election_min" in until(lambda: refusals, member, observer)[0].reason
+
+
 @pytest.mark.parametrize("size", [1, 5])
 def test_an_observer_adopts_the_size_of_its_group(size):
     common = {"timing": CALM, "seeds": [LAN], "security": TRUST}
@@ -142,13 +174,16 @@ def test_the_doctor_checks_a_configuration_file(tmp_path, lines, failed):
     assert ended.returncode == bool(failed)
 
 
-@pytest.mark.parametrize("options, output", [
-    ([], "size 4"),
-    (["--listen", LAN, "--size=5"], "trust_network"),
-    (["--listen", LAN, "--trust-network"], "set GroupSpec::size"),
-    (["--listen", LAN, "--trust-network", "--size=5"], "size 5"),
+@pytest.mark.parametrize("variable, options, output", [
+    ("", [], "size 4"),
+    ("3", ["--listen", LAN, "--trust-network"], "size 4"),
+    ("6", ["--listen", LAN, "--trust-network"], "size 6"),
+    ("", ["--listen", LAN, "--size=5"], "trust_network"),
+    ("", ["--listen", LAN, "--trust-network"], "needs GroupSpec::size"),
+    ("", ["--listen", LAN, "--trust-network", "--size=5"], "size 5"),
 ])
-def test_the_minimum_of_a_riaps_group_states_no_size(tmp_path, options, output):
+def test_the_minimum_of_a_riaps_group_states_no_size(tmp_path, monkeypatch, variable, options, output):
+    monkeypatch.setenv("QUORATE_DEFAULT_SIZE", variable)
     (tmp_path / "Relay.py").write_text(
         "from quorate.riaps import Component\n"
         "class Relay(Component):\n"

@@ -42,14 +42,12 @@ class Settings:
         kind = quorate.Kind.coordinated if own.coordinated else quorate.Kind.membership
         spec = quorate.GroupSpec(size=own.size or self.size or 0, kind=kind,
                                  timing=own.timing or self.timing or quorate.Timing())
-        # RIAPS's minimum is no upper bound, so it can only raise the default of 3, where that default applies.
-        if spec.size == 0 and min_size > 3 and self._has_default_size(spec):
-            spec.size = min_size
+        # RIAPS's minimum is no upper bound, so it states no size. It only raises a default that applies anyway.
+        if spec.size == 0 and min_size > 3:
+            findings = quorate.examine_join(spec, quorate.CoordinatorOptions(**self.options).member())
+            if all(each.check != "size" for each in findings):
+                spec.size = max(min_size, int(os.environ.get("QUORATE_DEFAULT_SIZE") or 0))
         return spec
-
-    def _has_default_size(self, spec: quorate.GroupSpec) -> bool:
-        findings = quorate.examine_join(spec, quorate.CoordinatorOptions(**self.options).member())
-        return not os.environ.get("QUORATE_DEFAULT_SIZE") and all(each.check != "size" for each in findings)
 
 
 current = Settings()

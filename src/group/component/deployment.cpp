@@ -56,15 +56,16 @@ Result<> check_trust(const MemberOptions& member, const Platform& platform) {
     const auto exposed = platform.listens_on_network(member);
     if (!exposed) return exposed.error();
     if (!*exposed) return Done{};
-    return Error{ErrorCode::bad_argument,
-                 "a member of a running group without keys needs Security::trust_network (or "
-                 "QUORATE_TRUST_NETWORK=1) to listen on " +
-                     member.listen +
-                     ", because adding keys takes a stop of the whole group. Any host that reaches "
-                     "it can then change or stop the group. For a new group, make keys instead: "
-                     "run `mkdir keys && quorate keygen plant.key && mv plant.key.pub keys`, copy "
-                     "both to each machine, and set Security::secret_key from plant.key and "
-                     "Security::authorized_keys to keys"};
+    return Error{
+        ErrorCode::bad_argument,
+        "a member of a running group without keys needs Security::trust_network (or "
+        "QUORATE_TRUST_NETWORK=1), because adding keys takes a stop of the whole group. "
+        "Any host that reaches " +
+            member.listen +
+            " can then change or stop the group. For a new group, run `mkdir keys && "
+            "quorate keygen plant.key && mv plant.key.pub keys`, copy both to each machine, "
+            "and pass `--key plant.key --authorized-keys keys`, or set them in a program's "
+            "Security"};
 }
 
 Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& member,
@@ -82,14 +83,16 @@ Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& memb
     // A durable member replaces this size with the stored one when it loads its data.
     if (!*exposed) return SettledSize{usual_size};
     if (!member.data_dir.empty()) {
+        // If the directory cannot tell, the member either reports why, or repairs itself and joins.
         if (const auto stored = storage::read_stored_size(member.data_dir))
-            return SettledSize{*stored};
+            return *stored != 0 ? SettledSize{*stored} : SettledSize{usual_size, true};
     }
     return Error{
         ErrorCode::bad_argument,
-        "set GroupSpec::size (or QUORATE_DEFAULT_SIZE) to listen on " + member.listen +
-            ": it is the number of machines in the group, and with a smaller value they "
-            "can elect two leaders. A running group that was started without a size has 3"};
+        "a member on " + member.listen +
+            " needs GroupSpec::size (or QUORATE_DEFAULT_SIZE), the number of machines in its "
+            "group: with a smaller value, they can elect two leaders. `quorate status` shows "
+            "the size of a running group"};
 }
 
 }  // namespace quorate::group

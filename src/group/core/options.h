@@ -123,7 +123,8 @@ struct LoopOptions {
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
     /// If false, the member settles a split as version 0.3.0 does. Only tests clear it.
     bool has_seniority = true;
-    /// True for an observer whose size was not stated. It requests the size that its group reports.
+    /// True if `spec.size` is only a guess. The member requests the size that its group reports,
+    /// and must not found a group.
     bool adopts_size = false;
     bool has_default_name = false;  ///< True if the component has not stated `name`.
     /// Stores the maintenance orders of a program. Null without a directory, and in a simulation.

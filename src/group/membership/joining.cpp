@@ -164,8 +164,14 @@ void Joining::reached(const std::string& endpoint) {
     }
 }
 
-void Joining::note_size(const wire::HelloReply& reply) {
-    if (!context_.options.member.waits_for_place && !context_.options.adopts_size) return;
+void Joining::note_size(const wire::HelloReply& reply, bool same_but_size) {
+    const bool adopts = context_.options.adopts_size;
+    // Adopt even the size of a group that will refuse this member, so that the refusal names the
+    // field that really differs.
+    if (same_but_size ? !adopts && !context_.options.member.waits_for_place
+                      : !adopts || has_matching_peer_)
+        return;
+    has_matching_peer_ |= same_but_size;
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
@@ -177,7 +183,7 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
     if (refusal == Refusal::timing && context_.retimed.ever) return true;
     // Retry after a spec mismatch if this member learned the group's size from a peer
     // (note_size()). That size may be outdated, and the next HelloReply corrects it.
-    if (refusal == Refusal::spec || refusal == Refusal::timing) return wanted_size_ != 0;
+    if (refusal == Refusal::spec || refusal == Refusal::timing) return has_matching_peer_;
     if (refusal != Refusal::group_full && refusal != Refusal::witnesses) return false;
     // The group is full. Wait for a vacancy only if configured to, or if rejoining.
     if (!context_.options.member.waits_for_place && !was_admitted_) return false;

@@ -91,9 +91,9 @@ public:
     /// JoinRequest could not be sent there, the next request becomes due immediately.
     void reached(const std::string& endpoint);
 
-    /// Records the size that the group requires of newcomers, if waits_for_place is set. The sender
+    /// Records the size that the group requires of newcomers, if this member adopts it. The sender
     /// of `reply` must have a quorum, and its spec may differ from this member's only in size.
-    void note_size(const wire::HelloReply& reply);
+    void note_size(const wire::HelloReply& reply, bool same_but_size);
 
     /// Handles a JoinReply. Returns the reason if this member is refused for good, otherwise
     /// nullopt.
@@ -148,8 +148,10 @@ private:
     std::optional<Target> target_;
     bool was_admitted_ = false;
     /// The group size to put in JoinRequests, as reported by the group. 0 if it is unknown or
-    /// waits_for_place is off; this member's own size is then used.
+    /// it adopts no size; this member's own size is then used.
     std::uint32_t wanted_size_ = 0;
+    /// True if `wanted_size_` is from a peer whose spec otherwise equals this member's.
+    bool has_matching_peer_ = false;
     raft::SnapshotAssembly arriving_;  ///< The snapshot that is being received.
     /// The incarnation that is sending `arriving_`. A snapshot from another incarnation must start
     /// afresh, because terms of different incarnations are not comparable.

@@ -154,7 +154,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     const GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.self, reply.standing);
     const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
-    if (same_but_size && reply.standing.quorum) joining_.note_size(reply);
+    if (reply.standing.quorum) joining_.note_size(reply, same_but_size);
     const Peer& peer = peers_.answered(from.sender, reply.standing, theirs == ours, same_but_size,
                                        context_.now(), theirs.size, theirs.durable);
     if (!group_.raft) joining_.reached(endpoint);
