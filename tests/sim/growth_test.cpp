@@ -106,5 +106,61 @@ TEST(SurplusMember, waits_to_join_a_full_group_until_an_eviction_or_a_resize) {
     }
 }
 
+/// Three members with waits_for_place, each configured with another timing.
+class MixedTimings : SmallWorld {
+public:
+    explicit MixedTimings(std::uint64_t seed) : SmallWorld(profile(), seed) {
+        world_.configure = [this](Node node, group::LoopOptions& options) {
+            const int factor = 1 + static_cast<int>(node + rotation) % 3;
+            options.spec.timing = {50ms, factor * 150ms, factor * 300ms, factor * 1000ms};
+        };
+        world_.on_exit = [](Node node) { ADD_FAILURE() << "member " << node << " was refused"; };
+    }
+    using SmallWorld::run_for;
+    World& world() { return world_; }
+    const GroupStatus& status(Node node) { return world_.process(node)->mailbox.status(); }
+
+    Node rotation = 0;  ///< changes which member has which timing
+
+private:
+    static Profile profile() {
+        Profile profile = group_of(3, true);
+        profile.member.waits_for_place = true;
+        return profile;
+    }
+};
+
+TEST(MembersThatWaitForAPlace, AgreeOnOneTimingAndKeepItAfterRestartsAndAReplacement) {
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+        SCOPED_TRACE(seed);
+        MixedTimings group(seed);
+        World& world = group.world();
+        const DiskImage blank = world.disk_image(2);
+        for (const Node node : {0, 1, 2}) world.start(node);
+        group.run_for(15s);
+        const std::optional<Timing> agreed = group.status(0).timing;
+        const auto expect_agreement = [&] {
+            for (const Node node : {0, 1, 2}) {
+                EXPECT_EQ(group.status(node).may_fail, 1U);
+                EXPECT_EQ(group.status(node).timing, agreed);
+            }
+        };
+        expect_agreement();
+
+        ++group.rotation;
+        for (const Node node : {0, 1, 2}) world.power_off(node);
+        for (const Node node : {0, 1, 2}) world.start(node);
+        group.run_for(10s);
+        expect_agreement();
+
+        ++group.rotation;
+        world.power_off(2);
+        world.replace_disk(2, blank);
+        world.start(2);
+        group.run_for(15s);
+        expect_agreement();
+    }
+}
+
 }  // namespace
 }  // namespace quorate::sim

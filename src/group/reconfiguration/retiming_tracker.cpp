@@ -54,7 +54,9 @@ void RetimingTracker::started(bool has_state) {
 
 void RetimingTracker::recovered(const Timing& stored) {
     if (!adopts_timing()) return;
-    context_.options.spec.timing = stored;
+    take(stored, context_.retimed.count);
+    Nanos& lease = context_.retimed.configured_lease;
+    lease = std::max<Nanos>(lease, stored.election_min);
     withhold_for(stored.election_min);
 }
 
