@@ -231,6 +231,7 @@ void Watch::poll_registry(const std::stop_token& stop, Poller& poller) {
         } else {
             inspector.reset();
             lock.lock();
+            reads_only_first_ |= read.error().code == ErrorCode::no_access;
             // Ignore the first failure: the member may have died, and another member will then
             // supply the registry.
             if (!std::exchange(has_failed, true) || !poller.is_source) continue;
@@ -296,7 +297,8 @@ std::vector<StatusSample> Watch::samples() const {
 /// supplies the registry. `all` has one entry for each element of `pollers_`. The threads stay
 /// unchanged while no member responds.
 void Watch::assign_pollers(const std::vector<StatusSample>& all) {
-    const StatusSample* source = best_of(all, true);
+    const StatusSample* source =
+        reads_only_first_ && all.front().response ? &all.front() : best_of(all, true);
     const StatusSample* best = best_of(all);
     if (best == nullptr && !shown_registry_) show_no_registry("Not loaded yet.");
     if (best == nullptr) return;

@@ -103,6 +103,8 @@ private:
     History history_;
     /// The registry version that the page shows, or nullopt while it shows a message instead.
     std::optional<ShownRegistry> shown_registry_;
+    /// True once a member has refused to show its registry. It may show it only to its own host.
+    bool reads_only_first_ = false;
     bool has_switchovers_ = false;  ///< as of the last successful read of the registry
     /// One poller per endpoint. The first element polls the target of `first_`, and is never
     /// removed.

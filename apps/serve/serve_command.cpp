@@ -134,12 +134,13 @@ private:
     }
     void check_timing(const Timing& in_use) const {
         if (!states_timing_ || in_use == config_.spec.timing) return;
-        complain("serve",
-                 "warning: the timing options apply only to a new ensemble, and this one "
-                 "keeps its timing (" +
-                     retime_arguments(in_use) + " ms): to change it, send `retime " +
-                     retime_arguments(config_.spec.timing) +
-                     "` through a `quorate member --role observer`");
+        complain(
+            "serve",
+            "warning: the ensemble existed before, or another server's options are slower, so it "
+            "keeps its timing (" +
+                retime_arguments(in_use) + " ms): to change it, send `retime " +
+                retime_arguments(config_.spec.timing) +
+                "` through a `quorate member --role observer`");
     }
     void check_ensemble(Group& group) {
         next_check_at_ = Clock::now() + EnsembleManager::check_interval;

@@ -13,7 +13,7 @@ from members import PATIENCE, Program, until
 from test_networkzero import hosts  # noqa: F401
 
 QUORATE = os.environ["QUORATE"]
-HERE = "10.9.0.1"
+HERE, OTHER = "10.9.0.1", "10.9.0.2"
 PEER_PORT = f"tcp://{HERE}:2888"
 OPEN_PEER_PORT = "can join as a server"
 
@@ -146,6 +146,22 @@ def test_the_peer_port_of_a_server_answers_registry_requests_only_from_its_own_h
     assert network.other.run(QUORATE, "status", "--connect", PEER_PORT).returncode == 0
     assert network.here.run(QUORATE, "registry", "get", "/limit", "--connect", PEER_PORT).stdout.strip() == "253"
     assert "".join(server.lines).count(OPEN_PEER_PORT) == 1
+
+
+def test_the_page_shows_the_registry_on_the_host_of_each_server(network: Network) -> None:
+    both = {HERE: network.here, OTHER: network.other}
+    servers = "".join(f"server.{number}={address}:2888:3888\n" for number, address in enumerate(both, 1))
+    for number, host in enumerate(both.values(), 1):
+        Path(str(number)).mkdir()
+        Path(f"{number}/myid").write_text(f"{number}\n")
+        Path(f"{number}.cfg").write_text(f"dataDir={number}\nclientPort=2181\n{servers}")
+        host.start(QUORATE, "serve", f"{number}.cfg")
+    until(lambda: network.here.run(QUORATE, "registry", "create", "/limit", "--connect", PEER_PORT).returncode == 0)
+    fetch = ("import urllib.request as web; "
+             "print(web.build_opener(web.ProxyHandler({})).open('http://127.0.0.1:8800/data').read())")
+    for address, host in both.items():
+        host.start(QUORATE, "page", "--connect", f"tcp://{address}:2888").says("http://")
+        until(lambda: '"/limit"' in host.run(sys.executable, "-c", fetch).stdout)
 
 
 def test_a_server_with_keys_listens_as_its_file_says(network: Network) -> None:

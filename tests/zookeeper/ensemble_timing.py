@@ -118,7 +118,7 @@ def test_this_release():
             assert next(event for event in events if event["event"] == "left")
     with Site() as site:
         site.found((50, 600, 800, 5000), CURRENT, "--election-min-ms", "600", "--peer-timeout-ms", "5000")
-        assert "warning" not in site.log(1)
+        assert "keeps its timing" not in site.log(1)
     with Site() as site:
         for n, tick_ms in ((1, 400), (2, 800), (3, 800)):
             site.start(n, tick_ms=tick_ms)

@@ -168,13 +168,15 @@ std::optional<Error> Inspections::check_access(wire::Inspect::Subject subject,
                          " is read-only: use a key that is not in the subdirectory `readers`"};
     }
     const MemberOptions& member = context_.options.member;
+    // A local process could reach the registry through the client port too, but give no such order.
+    const bool exempts = exempts_own_host_ && subject != wire::Inspect::Subject::continue_alone;
     if (!member.registry_needs_key || member.security.enabled() || is_about_status(subject) ||
-        (exempts_own_host_ && sender_.is_on_own_host(origin)))
+        (exempts && sender_.is_on_own_host(origin)))
         return std::nullopt;
     return Error{ErrorCode::no_access,
-                 std::string("the queried member answers no registry query without a key, and "
-                             "accepts no order: give its group keys, ") +
-                     (exempts_own_host_ ? "query it from its own host, " : "") +
+                 std::string("the queried member refuses registry requests and commands without a "
+                             "key: give its group keys, ") +
+                     (exempts ? "query it from its own host, " : "") +
                      "or use the ZooKeeper client port if it has one"};
 }
 
