@@ -310,7 +310,7 @@ int quorate_options_set_string(quorate_options* options, const char* name, const
 // ---- coordinator ----
 
 /// Creates a coordinator, which the caller must destroy. `component` is the name that other members
-/// see. Pass "" to use the host name and process id. The name may have up to 64 printable
+/// see. Pass "" for HOST:PORT, or HOST-PID without a fixed port. It may have up to 64 printable
 /// characters, but is not checked until quorate_join(). Any thread; blocks.
 int quorate_coordinator_create(const char* component, quorate_coordinator** coordinator);
 /// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.

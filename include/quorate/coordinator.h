@@ -139,7 +139,8 @@ public:
                           const GroupSpec& spec = {});
     /// The same with options for this group alone, for instance a listening port of its own. They replace
     /// all of the Coordinator's options, so start from CoordinatorOptions::member().
-    /// If the Coordinator has keys, the join fails with bad_argument unless `options` has keys or Security::trust_network.
+    /// If the Coordinator has keys, the join fails with bad_argument unless `options` has keys or Security::trust_network;
+    /// QUORATE_TRUST_NETWORK does not count here.
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec, const MemberOptions& options);
 

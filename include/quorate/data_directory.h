@@ -8,8 +8,9 @@
 //
 // Any thread may call these functions. They block until the data has been read, or written to disk.
 // On failure they return unusable_data, with a message that gives the reason. A lack of permission
-// or resources is such a failure, and never counts as damage. If root calls these functions, new
-// files belong to the member's user. Only that user can read a new directory or backup.
+// or resources is such a failure, and never counts as damage. So is a `path` one level above or
+// below the member's own directory, which the message then names. Only its owner can read a new
+// directory or backup. If root calls these functions, a directory's files belong to the member's user.
 #pragma once
 
 #include <cstdint>
@@ -100,7 +101,7 @@ struct BackupInfo {
     std::uint64_t last_term = 0;   ///< the term of that entry
     std::uint64_t bytes = 0;       ///< the file's size
     /// True if the member did not confirm that it had all acknowledged writes, for example because it was
-    /// cut off from its group or still starting. The latest may then be missing.
+    /// cut off from its group, stopped or still starting. The latest may then be missing.
     bool may_lag = false;
     /// The status of the application's state machines. back_up_data() leaves it empty.
     std::vector<MachineStatus> machines = {};
@@ -108,9 +109,10 @@ struct BackupInfo {
     std::string oldest_release = {};   ///< as in KeptData
 };
 
-/// Writes a backup of the data directory `path` to the new file `file`. The backup has every entry
-/// that the member had applied when the call began. A running member is never blocked, but the call
-/// waits until it has written those entries: up to about a second normally, and 10 s at most. Fails
+/// Writes a backup of the data directory `path` to the new file `file`. Unless `may_lag` is set,
+/// it has every write that the group had acknowledged when the call began. A running member is never
+/// blocked, but the call waits until that member has confirmed and stored those writes: up to about a
+/// second normally, and 15 s at most. `file` may be a pipe, but a terminal gives bad_argument. Fails
 /// if `file` exists, if the directory is damaged or belongs to a witness or an observer, or if its
 /// data no longer records the member's join. The file appears only when it is complete and synced.
 /// The name "-" stands for standard output here, and for standard input in the next two functions.

@@ -349,7 +349,8 @@ public:
     /// the next join starts with that readiness. Like resign(), it ends a lease that MemberOptions::keeps_lease keeps.
     /// From the first call on, the component is a program for `quorate status`, `switchover`, `maintenance`, the page and
     /// the metrics, and its priority counts as one higher. In a new volatile group, its first lease waits up to 2 s plus
-    /// election_max for the operator's orders. It takes one of the member's 16 properties.
+    /// election_max for the operator's orders. It takes one of the member's 16 properties. The member stores its
+    /// maintenance order in its data directory or $STATE_DIRECTORY.
     /// Further errors: bad_argument on an observer, a witness or a tie-breaker; too_large if no property is free.
     ///
     ///   if (device.is_connected() != was_connected) plant.set_ready(device.is_connected(), "no device");

@@ -188,7 +188,7 @@ struct MemberOptions {
     /// warns of a hand-over, and Group::resign() lets it go on.
     bool keeps_lease = false;
     /// For a durable group whose size changes while members are started. A member that finds the group full waits
-    /// for a place, and is not refused. It takes the group's size, whatever its own GroupSpec::size is.
+    /// for a place, and is not refused. It takes the group's size and timing; its own apply only if it founds the group.
     bool waits_for_place = false;
     /// Lets the component choose the time of a transfer to a member of higher priority. A lease that this member
     /// already holds is renewed until the component calls Group::resign(), and GroupStatus::successor names the
@@ -218,6 +218,7 @@ struct MemberOptions {
     /// three quarters of it. One such message and one other event always fit. 0: only mailbox_events applies.
     std::size_t mailbox_bytes = 256 << 20;
     /// Without keys, this member refuses an Inspector's reads and changes of the registry. With keys, this has no effect.
+    /// While Coordinator::serve_registry() admits clients without a login or a certificate, the member's own host is exempt.
     bool registry_needs_key = false;
     /// For the third machine beside two controllers. This member has a seat and the data, but never holds the lease,
     /// and takes no part in polls and timed actions. Requires Role::member, and takes one of its 16 properties. The group

@@ -70,9 +70,9 @@ struct ServeStatus {
 /// Options for Coordinator::serve_registry(). The names in brackets are the corresponding zoo.cfg
 /// settings.
 struct ServeOptions {
-    /// The local address or host name to listen on. If empty, the server listens on all addresses. But if the
-    /// member has keys and lacks Security::trust_network, it listens only on the loopback, because its
-    /// clients need no key [clientPortAddress].
+    /// The local address or host name to listen on. If empty, the server listens only on the loopback,
+    /// because its clients need no key. With Security::trust_network, empty means all addresses
+    /// [clientPortAddress].
     std::string host = {};
     std::uint16_t port = 2181;  ///< 0 lets the system choose a free port [clientPort]
     /// The base unit of session timeouts [tickTime].
