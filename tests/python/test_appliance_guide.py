@@ -21,8 +21,9 @@ def follow(machine, command, *more):
     settings = re.sub(r"(?m)^(listen|advertise) = .*", rf"\1 = {machine.endpoint}", settings)
     others = (each.endpoint for each in site.machines if each is not machine)
     settings = re.sub(r"(?m)^seed = .*", lambda _: f"seed = {next(others)}", settings)
+    settings = settings.replace("/data/quorate/plant.key", str(machine.key))
     config = site.folder / "plant.conf"
-    config.write_text(f"{settings}key = {machine.key}\nauthorized-keys = {site.keys}\n")
+    config.write_text(settings.replace("/data/quorate/keys", str(site.keys)))
     for path, own in {"/etc/quorate/plant.conf": config, "/data/quorate": machine.data_dir.parent,
                       "/mnt/backups": site.folder}.items():
         command = command.replace(path, str(own))

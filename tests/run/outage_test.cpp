@@ -25,7 +25,7 @@ protected:
                                       "member --hold"};
         members[host].emplace(
             on(host, commands[host] +
-                         std::string(" --group test.A --size 3 --beacon off --json "
+                         std::string(" --group test.A --size 3 --trust-network --beacon off --json "
                                      "--election-min-ms 400 --election-max-ms 500 "
                                      "--peer-timeout-ms 2000 --refound-after-ms 500 --listen ") +
                          endpoint(host) + " --seed " + endpoint(third) +

@@ -126,7 +126,7 @@ struct Component final : io::Mailbox {
 
 class LoneLoop : public ::testing::Test {
 protected:
-    explicit LoneLoop(GroupSpec of = {}) : spec(of) {}
+    explicit LoneLoop(GroupSpec of = {.size = 3}) : spec(of) {}
 
     LoopOptions options() const {
         LoopOptions options;
@@ -169,7 +169,7 @@ protected:
             }));
     }
 
-    const GroupSpec spec{.size = 3};
+    const GroupSpec spec;
     HandClock clock;
     Network network;
     Component component;

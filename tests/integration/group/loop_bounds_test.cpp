@@ -64,7 +64,7 @@ TEST_F(FullGroup, remembers_so_many_newcomers_and_no_more) {
 
 class Asked : public LoneLoop {
 protected:
-    Asked() : LoneLoop({.timing = {.peer_timeout = 10s}}) {}
+    Asked() : LoneLoop({.size = 3, .timing = {.peer_timeout = 10s}}) {}
 };
 
 TEST_F(Asked, keeps_the_links_to_so_many_askers_and_no_more) {
@@ -85,7 +85,7 @@ TEST_F(Asked, keeps_the_links_to_so_many_askers_and_no_more) {
 
 class LeaderlessGroup : public LoneLoop {
 protected:
-    LeaderlessGroup() : LoneLoop({.kind = Kind::default_kind}) {}
+    LeaderlessGroup() : LoneLoop({.size = 3, .kind = Kind::default_kind}) {}
 
     /// Those from `first` up to `end` say Hello and answer this member's.
     void meet(std::size_t first, std::size_t end) {

@@ -53,7 +53,7 @@ protected:
         Place(std::size_t number, HandClock& clock) : wire(number) {
             LoopOptions options;
             options.group = group_name;
-            options.spec.durable = true;
+            options.spec = {.size = members, .durable = true};
             options.name = "relay " + std::to_string(number);
             options.seed = number + 1;
             for (std::size_t i = 0; i < members; ++i) {

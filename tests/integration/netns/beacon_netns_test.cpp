@@ -181,8 +181,8 @@ struct WithoutADefaultRoute : BeaconBetweenHosts {
         ip(host, "link set wall up");
     }
     std::unique_ptr<Process> start(std::size_t host, Arguments arguments) const {
-        arguments.insert(arguments.end(),
-                         {"--listen", "tcp://*:5600", "--beacon", GetParam(), "--json"});
+        arguments.insert(arguments.end(), {"--listen", "tcp://*:5600", "--trust-network",
+                                           "--beacon", GetParam(), "--json"});
         return std::make_unique<Process>(arguments, network_->space(host));
     }
     std::unique_ptr<Process> member(std::size_t host, const Arguments& more = {}) const {

@@ -74,8 +74,8 @@ protected:
     }
     std::unique_ptr<Process> start(std::size_t host, Arguments arguments,
                                    const Arguments& more) const {
-        arguments.insert(arguments.end(),
-                         {"--listen", endpoint(host), "--beacon", beacon_, "--json"});
+        arguments.insert(arguments.end(), {"--listen", endpoint(host), "--trust-network",
+                                           "--beacon", beacon_, "--json"});
         arguments.insert(arguments.end(), more.begin(), more.end());
         return std::make_unique<Process>(arguments, network_->space(host));
     }

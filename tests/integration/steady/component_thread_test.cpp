@@ -158,6 +158,8 @@ TEST_F(ComponentThread, MirrorPublishesWithoutHeapCallsAndReadsWithoutLocks) {
     std::vector<std::byte> block(64 << 10);
     Mirror active(leader_, "pid", block.size());
     const Mirror standby(follower_, "pid", block.size());
+    ASSERT_TRUE(dispatch_until([&] { return leader_.am_leader(); }))
+        << "once the mirror is current";
     ThreadCalls publishing;
     ThreadCalls reading;
     for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
