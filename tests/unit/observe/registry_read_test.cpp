@@ -43,7 +43,7 @@ TEST(RegistryRead, KeepsTheTransportErrorOfABarrier) {
     const auto read = read_registry(member, {}, {"/a", 0, {}});
     ASSERT_FALSE(read);
     EXPECT_EQ(read.error().code, ErrorCode::no_answer);
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "connection refused", read.error().message);
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "connection refused", read.error().message);
 }
 
 TEST(RegistryRead, StartsAgainIfItsPagesComeFromTwoVersionsOfTheTree) {

@@ -7,7 +7,7 @@
 namespace quorate::group {
 namespace {
 
-struct DerivedIds : testing::Test, AmongOthers {
+struct DerivedIds : ::testing::Test, AmongOthers {
     DerivedIds() : AmongOthers(4) { enter(3, 1); }
     void abandon(std::uint64_t number) {
         const MemberId id = derive_id({77, 0}, consensus::member(number));

@@ -13,7 +13,7 @@ using Place = MessageOrder::Place;
 
 constexpr Nanos patience = 100ms;
 
-class AMessageOrder : public testing::Test {
+class AMessageOrder : public ::testing::Test {
 protected:
     /// Receives a frame of `count` messages, whose sender had already sent `before` messages.
     Place arrives(std::uint64_t before, std::size_t count, std::uint64_t sequence, Nanos now,

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class TheSentMessages : public testing::Test {
+class TheSentMessages : public ::testing::Test {
 protected:
     void send(std::size_t count, Nanos now) { sent.add(sent.to(receiver), count, now); }
     /// Polls every 10 ms from `from` to `end`, and returns the counts that were sent.
