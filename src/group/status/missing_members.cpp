@@ -26,8 +26,8 @@ GroupSpec MissingMembers::required_spec() const {
 
 MissingMembers::Known& MissingMembers::remember(const std::string& name,
                                                 const std::string& endpoint) {
-    const Key key{name, endpoint};
-    if (!known_.contains(key)) {
+    auto found = known_.find(KeyView{name, endpoint});
+    if (found == known_.end()) {
         // A member can return with another process id in its name, or at another endpoint.
         const auto is_alive = [&](const Key& other) {
             return std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
@@ -41,10 +41,10 @@ MissingMembers::Known& MissingMembers::remember(const std::string& name,
         const auto seen_at = [](const auto& each) { return each.second.seen_at; };
         while (known_.size() >= context_.options.spec.size + spare_names)
             known_.erase(std::ranges::min_element(known_, {}, seen_at));
+        found = known_.try_emplace({name, endpoint}).first;
     }
-    Known& known = known_[key];
-    known.seen_at = context_.now();
-    return known;
+    found->second.seen_at = context_.now();
+    return found->second;
 }
 
 void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
@@ -94,7 +94,7 @@ void MissingMembers::on_heartbeat() {
         if (member.role == Role::observer || !watch_.is_alive(member.id)) continue;
         ++alive;
         // The roster may list the refused peer's previous process until it is evicted.
-        const auto known = known_.find({member.name, member.endpoint});
+        const auto known = known_.find(KeyView{member.name, member.endpoint});
         if (known == known_.end() || known->second.conflict.empty() ||
             known->second.seen_at + 2 * context_.timing().peer_timeout < context_.now())
             met(member);

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "group/membership/quorum_watch.h"
@@ -34,6 +35,12 @@ public:
 private:
     /// A name and an endpoint. These outlast a restart, and several members may share a name.
     using Key = std::pair<std::string, std::string>;
+    using KeyView = std::pair<std::string_view, std::string_view>;
+    /// Allows a lookup without copying the strings, so that a heartbeat allocates nothing.
+    struct KeyOrder {
+        using is_transparent = void;
+        bool operator()(const KeyView& one, const KeyView& other) const { return one < other; }
+    };
     struct Known {
         Nanos seen_at{};
         std::string conflict = {};  ///< how its spec differs, and the next step; or empty
@@ -47,7 +54,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     const QuorumWatch& watch_;
-    std::map<Key, Known> known_;  ///< Has neither observers nor this member.
+    std::map<Key, Known, KeyOrder> known_;  ///< Has neither observers nor this member.
 };
 
 }  // namespace quorate::group
