@@ -24,8 +24,12 @@ protected:
         return *world_.process(stray);
     }
 
-    const Profile profile_{
-        .spec = {}, .member = {}, .machines = 3, .weather = {}, .dimensions = {}, .links = {}};
+    const Profile profile_{.spec = {.size = 3},
+                           .member = {},
+                           .machines = 3,
+                           .weather = {},
+                           .dimensions = {},
+                           .links = {}};
     const Story story_{false};
     Counters counters_;
     Plant plant_{profile_, 1, story_, counters_};
