@@ -190,3 +190,32 @@ def test_networkzero_listens_on_all_addresses(network: Network) -> None:
     network.here.start(sys.executable, "-c", "import quorate.networkzero as nw0; nw0.advertise('echo'); input()")
     [port] = until(network.open_ports)
     until(lambda: network.here.exposed() == {("tcp", port), ("udp", port), ("udp", 17670)})
+
+
+def test_a_server_serves_metrics_on_all_addresses_if_its_file_asks_for_them(network: Network) -> None:
+    network.serve("metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider")
+    assert until(lambda: network.open_ports() == {2181, 2888, 7000})
+
+
+def test_the_response_port_of_a_client_serves_no_requests(network: Network) -> None:
+    network.other.start(QUORATE, "member", "--group", "plant.A", "--size", "1", "--listen", f"tcp://{OTHER}:5600",
+                        "--trust-network", "--json").says('"joined"')
+    network.here.start(QUORATE, "watch", "--connect", f"tcp://{OTHER}:5600").says("leader")
+    assert {address for _, address, _ in network.here.sockets()} == {HERE}
+    for port in until(network.open_ports):
+        query = network.other.run(QUORATE, "status", "--connect", f"tcp://{HERE}:{port}", "--timeout-ms", "500")
+        assert query.returncode == 69
+
+
+@pytest.mark.parametrize("program", [
+    [QUORATE, "doctor", "--expect", "1"],
+    [sys.executable, "-c", "from quorate import riaps; riaps.Component().joinGroup('Feeder', 'A'); input()"],
+    [sys.executable, "-c", "from tooz import coordination; "
+                           "coordination.get_coordinator('quorate://workers', b'anna').start(); input()"],
+], ids=["doctor", "riaps", "tooz"])
+def test_the_other_programs_listen_only_on_the_loopback_by_default(network: Network, program: list[str]) -> None:
+    if "tooz" in program[-1]:
+        pytest.importorskip("tooz")
+    network.here.start(*program)
+    until(lambda: {protocol for protocol, _, _ in network.here.sockets()} == {"tcp", "udp"})
+    assert network.here.exposed() == set() and network.open_ports() == set()
