@@ -67,4 +67,23 @@ std::string choice_in(const Values& values, const std::string& option) {
     refuse(option, "must be one of " + choices + ", not " + quoted(text));
 }
 
+bool take_timing(const Values& values, Timing& timing, Duration max_election) {
+    const auto is_given = [&](const char* option) {
+        return values.has(option) && !values.map[option].defaulted();
+    };
+    bool is_stated = is_given("profile");
+    if (values.has("profile")) timing = *find_timing(choice_in(values, "profile"));
+    const auto take = [&](const char* option, Duration& time, Duration max) {
+        if (!is_given(option)) return;
+        is_stated = true;
+        const auto max_ms = static_cast<std::uint64_t>(max / std::chrono::milliseconds(1));
+        time = std::chrono::milliseconds(number_in(values, option, 1, max_ms));
+    };
+    take("heartbeat-ms", timing.heartbeat, max_election);
+    take("election-min-ms", timing.election_min, max_election);
+    take("election-max-ms", timing.election_max, max_election);
+    take("peer-timeout-ms", timing.peer_timeout, max_peer_timeout);
+    return is_stated;
+}
+
 }  // namespace quorate::apps

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/program_options.hpp>
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -30,5 +31,11 @@ Duration milliseconds_in(const Values& values, const std::string& option);
 const std::vector<std::string>& choices_of(const std::string& option);
 /// Returns the value of `option`, which must be in choices_of(option).
 std::string choice_in(const Values& values, const std::string& option);
+
+inline constexpr Duration max_peer_timeout = std::chrono::hours(24);
+/// Replaces `timing` by the --profile in `values`, and then its fields by the four timing options.
+/// `max_election` bounds the heartbeat and the election timeouts. Returns whether the user has
+/// given any of these options.
+bool take_timing(const Values& values, Timing& timing, Duration max_election = max_peer_timeout);
 
 }  // namespace quorate::apps

@@ -117,18 +117,6 @@ void check_by_library(const Checked& checked) {
     if (const auto problem = find_problem(checked)) throw Unusable{problem->message};
 }
 
-void take_timing(const Values& values, Timing& timing) {
-    timing = *find_timing(choice_in(values, "profile"));
-    const auto take = [&](const std::string& option, Duration& time) {
-        if (values.map[option].defaulted()) return;
-        time = std::chrono::milliseconds(number_in(values, option, 1, 86'400'000));
-    };
-    take("heartbeat-ms", timing.heartbeat);
-    take("election-min-ms", timing.election_min);
-    take("election-max-ms", timing.election_max);
-    take("peer-timeout-ms", timing.peer_timeout);
-}
-
 void take_spec(const Values& values, GroupSpec& spec) {
     if (values.has("size"))
         spec.size = static_cast<std::uint32_t>(number_in(values, "size", 1, 1000));

@@ -17,7 +17,6 @@ using namespace std::chrono_literals;
 
 /// GroupSpec::refound_after bounds election_max, and must be equal on servers of all releases.
 constexpr Duration max_election_timeout = *GroupSpec{}.refound_after;
-constexpr Duration max_peer_timeout = 24h;
 
 }  // namespace
 
@@ -45,19 +44,8 @@ void add_timing_options(po::options_description& described) {
 }
 
 std::optional<Timing> take_timing_options(const po::variables_map& map, const Timing& derived) {
-    const Values values{map};
-    bool is_stated = values.has("profile");
-    Timing timing = is_stated ? *find_timing(choice_in(values, "profile")) : derived;
-    const auto take = [&](const std::string& option, Duration& time, Duration max) {
-        if (!values.has(option)) return;
-        is_stated = true;
-        time = std::chrono::milliseconds(
-            number_in(values, option, 1, static_cast<std::uint64_t>(max / 1ms)));
-    };
-    take("heartbeat-ms", timing.heartbeat, max_election_timeout);
-    take("election-min-ms", timing.election_min, max_election_timeout);
-    take("election-max-ms", timing.election_max, max_election_timeout);
-    take("peer-timeout-ms", timing.peer_timeout, max_peer_timeout);
+    Timing timing = derived;
+    const bool is_stated = take_timing(Values{map}, timing, max_election_timeout);
     if (const auto problem = find_problem(GroupSpec{.timing = timing}))
         throw Unusable{translate_option_names(problem->message)};
     return is_stated ? std::optional(timing) : std::nullopt;
