@@ -74,7 +74,7 @@ set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 
 add_subdirectory(invariants)
 add_subdirectory(unit)
-set(rooms house scenarios sim model kit api exploration integration blackbox run page examples c tutorial fuzz install zookeeper python)
+set(rooms house scenarios sim model kit api exploration integration blackbox formats run page examples c tutorial fuzz install zookeeper python)
 if(QUORATE_ARCHITECTURE)
   set(rooms sim arm)  # the other tests would start programs without the emulator
 endif()

@@ -190,7 +190,7 @@ TEST(DataFormat, ReadsAllDataFromTheSampleDirectoryOfEachFormatVersion) {
     }
     ASSERT_TRUE(fs::exists(present)) << "each format has its example";
     for (const auto& version : fs::directory_iterator(formats)) {
-        if (!version.is_directory()) continue;
+        if (!fs::exists(version.path() / metadata_name)) continue;
         SCOPED_TRACE(version.path());
         const Copy copy(version.path());
         expect_whole(copy.path);

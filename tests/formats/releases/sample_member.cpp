@@ -1,0 +1,271 @@
+// A durable member that members.py drives. It is linked against a release to record that release's
+// samples, and against the current library to open them, so it uses only the public API.
+//
+// Its argument holds its options as JSON. Each line of standard input is a JSON command, and gets
+// one line of JSON in response. The end of the input stops the member cleanly.
+#include <poll.h>
+
+#include <chrono>
+#include <cstdint>
+#include <iostream>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+#include "quorate/quorate.h"
+
+// The newest protocol level of the linked library, which determines its API. record.py defines it.
+#ifndef LEVEL
+#define LEVEL 7
+#endif
+#if LEVEL >= 4
+#include "quorate/state_machine.h"
+#endif
+
+namespace {
+
+using namespace quorate;
+using namespace std::chrono_literals;
+using Json = nlohmann::json;
+
+/// Returns a timing at which a busy machine causes neither an election nor an eviction.
+Timing slow_timing(int heartbeat_ms) {
+    return {std::chrono::milliseconds(heartbeat_ms), 1000ms, 1500ms, 60s};
+}
+
+/// Returns short data in hex, and long data as its length and FNV-1a hash.
+std::string describe(std::string_view data) {
+    std::uint64_t hash = 0xcbf29ce484222325;
+    std::string hex;
+    for (const unsigned char byte : data) {
+        hash = (hash ^ byte) * 0x100000001b3;
+        if (data.size() <= 32)
+            hex += {"0123456789abcdef"[byte >> 4], "0123456789abcdef"[byte & 15]};
+    }
+    return data.size() <= 32 ? hex : std::to_string(data.size()) + " bytes " + std::to_string(hash);
+}
+
+/// Adds `node` and its descendants to `nodes`, by path.
+void add_nodes(const Node& node, const std::string& path, Json& nodes) {
+    Json access = Json::array();
+    for (const Access& each : node.access()) {
+        access.push_back(
+            {each.who, each.read, each.write, each.create, each.remove, each.administer});
+    }
+    nodes[path.empty() ? "/" : path] = {{"data", describe(node.data())},
+                                        {"version", node.version()},
+                                        {"created_at", node.created_at()},
+                                        {"changed_at", node.changed_at()},
+                                        {"created_ms", node.created_ms()},
+                                        {"changed_ms", node.changed_ms()},
+                                        {"ephemeral", node.ephemeral()},
+                                        {"children_version", node.children_version()},
+                                        {"children_changed_at", node.children_changed_at()},
+                                        {"access_version", node.access_version()},
+                                        {"access", access}};
+    for (const Node& child : node.children()) {
+        add_nodes(child, path + "/" + std::string(child.name()), nodes);
+    }
+}
+
+#if LEVEL >= 4
+/// A state machine whose state lists every command with its CommandInfo.
+struct Journal : StateMachine {
+    Journal(Group& group, const std::string& name, const ReplicatedOptions& options)
+        : replica(group, name, *this, options) {}
+
+    std::string apply(std::string_view command, const CommandInfo& info) override {
+        lines += std::to_string(info.index) + " " + info.sender.hex() + " " +
+                 std::to_string(info.timestamp_ns) + " " + describe(command) + "\n";
+        return {};
+    }
+    std::string snapshot() const override { return lines; }
+    void restore(std::string_view snapshot) override { lines = snapshot; }
+
+    std::string lines;
+    Replicated replica;
+};
+#endif
+
+Group& join(Coordinator& coordinator, const Json& given) {
+    GroupSpec spec{.size = given.at("size"), .timing = slow_timing(100), .durable = true};
+    spec.max_voters = given.value("max_voters", spec.max_voters);
+    MemberOptions options;
+    options.role = given.value("witness", false) ? Role::witness : Role::member;
+    options.listen = given.at("listen");
+    options.seeds = given.at("seeds");
+    options.beacon = "";
+    options.trust_refusals = false;  // a member that starts late must not be evicted
+    options.clock_error = 1ms;
+    options.message_bytes = 2 << 20;
+    options.kept_entries = given.value("kept_entries", options.kept_entries);
+    options.data_dir = given.at("name");
+    options.replay_from = 1;
+#if LEVEL >= 7
+    spec.pair = given.value("pair", false);
+    options.tie_breaker = given.value("tie_breaker", false);
+#endif
+    return coordinator.join_group("sample", "A", spec, options);
+}
+
+class Member {
+public:
+    Member(Coordinator& coordinator, Group& group) : coordinator_(coordinator), group_(group) {
+        group.on_replay([this](const Replay& replay) { events_["replay_from"] = replay.from; });
+        group.on_message([this](const Message& message) {
+            events_["messages"].push_back(
+                {message.index, message.from.hex(), describe(message.data.view())});
+        });
+        group.on_vote_result([this](const VoteResult& result) {
+            events_["results"][result.poll.hex()] = {to_string(result.outcome), result.yes_votes,
+                                                     result.no_votes, result.electorate};
+        });
+        group.on_action_cancelled([this](const ActionCancelled& action) {
+            events_["cancelled"][action.poll.hex()] = action.scheduled.count();
+        });
+    }
+
+    Json run(const Json& command) {
+        const std::string name = command.at("do");
+        if (name == "status") return status();
+        if (name == "events") return events_;
+        if (name == "nodes") {
+            Json nodes;
+            add_nodes(group_.registry().find("/"), "", nodes);
+            return nodes;
+        }
+        if (name == "identify") {
+            group_.registry().identify(command.at("identities"));
+            return {};
+        }
+        if (name == "serve") {
+            return *coordinator_.serve_registry(group_, {.host = command.at("host"), .port = 0});
+        }
+#if LEVEL >= 4
+        if (name == "journal") return journal(command).lines;
+#endif
+        const auto done = group_.await(request(name, command), 20s);
+        if (!done) return {{"error", to_string(done.error().code)}, {"why", done.error().message}};
+        return {{"poll", done->poll.hex()},
+                {"path", done->parts.empty() ? "" : done->parts[0].path}};
+    }
+
+private:
+    Json status() const {
+        const GroupStatus now = group_.status();
+        Json members = Json::object();
+        for (const MemberInfo& member : now.members) {
+            members[member.name] = {{"id", member.id.hex()},
+                                    {"role", to_string(member.role)},
+                                    {"voter", member.voter},
+                                    {"properties", Json::object()}};
+            for (const Property& property : member.properties) {
+                members[member.name]["properties"][property.name] = property.value;
+            }
+        }
+        return {{"members", members},
+                {"leader", now.leader ? now.leader.hex() : ""},
+                {"lease", now.lease},
+                {"token", {now.epoch, now.term}},
+                {"incarnation", now.incarnation.hex()},
+                {"size", now.size},
+                {"seats", group_.spec().seats()},
+                {"heartbeat_ms", group_.spec().timing.heartbeat / 1ms}};
+    }
+
+    Request request(const std::string& name, const Json& command) {
+        Registry& registry = group_.registry();
+        const std::string path = command.value("path", "");
+        const std::string data =
+            command.value("data", "") + std::string(command.value("padding", 0U), '\xff');
+        const PollId poll = PollId::from_hex(command.value("poll", "")).value_or(PollId{});
+        if (name == "sync") return group_.sync();
+        if (name == "create") {
+            return registry.create(path, data,
+                                   {.ephemeral = command.value("ephemeral", false),
+                                    .sequential = command.value("sequential", false),
+                                    .make_parents = true,
+                                    .container = command.value("container", false),
+                                    .expires_after = 1h * command.value("expires_hours", 0)});
+        }
+        if (name == "set") return registry.set(path, data, command.value("version", any_version));
+        if (name == "remove") return registry.remove(path);
+        if (name == "protect") {
+            return registry.set_access(path, {Access::all(data), {"world:anyone", true}});
+        }
+        if (name == "rename") {
+            return registry.commit(Transaction{}.create(command.at("to"), data).remove(path));
+        }
+        if (name == "send") return group_.send_ordered(data);
+        if (name == "property") return group_.set_property(command.at("name"), data);
+        if (name == "resize") return group_.resize(command.at("size"));
+        if (name == "vote") return group_.send_vote(poll, command.at("yes"));
+        if (name == "cancel") return group_.cancel_action(poll);
+        if (name == "action") {
+            return group_.request_action(data, std::chrono::seconds(command.at("at_s")),
+                                         {.kind = Voting::consensus, .timeout = 1h});
+        }
+        if (name == "poll") {
+            VoteOptions options{.kind = Voting::consensus, .timeout = 24h};
+            if (command.contains("min_yes")) options.kind = Voting::majority;
+#if LEVEL >= 5
+            options.min_yes = command.value("min_yes", 0U);
+#endif
+            return group_.request_vote(data, options);
+        }
+#if LEVEL >= 3
+        if (name == "retime") return group_.retime(slow_timing(command.at("heartbeat_ms")));
+#endif
+#if LEVEL >= 4
+        if (name == "submit") return journal(command).replica.submit(data);
+        if (name == "sync_machine") return journal(command).replica.sync();
+#endif
+#if LEVEL >= 5
+        if (name == "remove_machine") return journal(command).replica.remove();
+#endif
+#if LEVEL >= 7
+        if (name == "continue_alone") return group_.continue_alone();
+#endif
+        throw std::invalid_argument("unknown command " + name);
+    }
+
+#if LEVEL >= 4
+    /// Returns the machine that `command` names, and starts its replica if necessary.
+    Journal& journal(const Json& command) {
+        ReplicatedOptions options{.snapshot_after_bytes = 4096, .snapshot_interval = 0s};
+#if LEVEL >= 5
+        options.version = command.value("version", 0U);
+#endif
+        const std::string name = command.at("machine");
+        return journals_.try_emplace(name, group_, name, options).first->second;
+    }
+
+    std::map<std::string, Journal> journals_;
+#endif
+    Coordinator& coordinator_;
+    Group& group_;
+    Json events_ = {{"replay_from", 0},
+                    {"messages", Json::array()},
+                    {"results", Json::object()},
+                    {"cancelled", Json::object()}};
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc != 2) return 64;
+    const Json options = Json::parse(argv[1]);
+    Coordinator coordinator{{.component = options.at("name")}};
+    Member member(coordinator, join(coordinator, options));
+    for (std::string line;;) {
+        // The driver waits for each response, so std::cin never buffers a second line.
+        pollfd ready[] = {{0, POLLIN, 0}, {coordinator.descriptor(), POLLIN, 0}};
+        poll(ready, 2, 100);
+        coordinator.dispatch();
+        if (ready[0].revents == 0) continue;
+        if (!std::getline(std::cin, line)) return 0;
+        std::cout << member.run(Json::parse(line)) << std::endl;
+    }
+}
