@@ -10,4 +10,4 @@ list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})
 target_include_directories(quorate_reading PUBLIC ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(quorate_reading PUBLIC quorate::quorate quorate_standby Boost::program_options
-                                             nlohmann_json::nlohmann_json PRIVATE quorate_flags)
+                                             nlohmann_json::nlohmann_json PkgConfig::QUORATE_SODIUM PRIVATE quorate_flags)

@@ -66,13 +66,14 @@ ConfigFile::ConfigFile(const std::string& file, const po::options_description& a
                        " cannot be read: expected the path of a readable file"};
     }
     TextLines lines(stream, most_bytes);
-    std::string line;
-    for (std::size_t number = 1; lines.next(line); ++number) {
+    for (std::size_t number = 1; !lines.at_end(); ++number) {
+        const auto line = lines.next();
         // /dev/zero is a file too.
         if (lines.bytes_read() > most_bytes) {
             throw Unusable{"--config " + quoted(file) + " exceeds the size limit of 1 MiB"};
         }
-        read_line(number, trimmed(line));
+        if (!line) refuse(number, "the file " + line.error().message);
+        read_line(number, trimmed(*line));
     }
 }
 
@@ -82,8 +83,6 @@ void ConfigFile::refuse(std::size_t line, const std::string& why) const {
 
 void ConfigFile::read_line(std::size_t number, const std::string& line) {
     if (line.empty() || is_comment(line)) return;
-    if (line.find('\0') != std::string::npos)
-        refuse(number, "unexpected NUL byte: expected a text file");
     if (line.front() == '[') return begin_section(number, line);
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) {

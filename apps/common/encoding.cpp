@@ -1,20 +1,12 @@
 #include "apps/common/encoding.h"
 
-#include <algorithm>
-#include <boost/locale/encoding_utf.hpp>
-#include <cstdint>
+#include <iterator>
+#include <utility>
 
+#include "support/text_encoding.h"
 #include "support/utf8.h"
 
 namespace quorate::apps {
-
-std::string utf16_to_utf8(const std::u16string& text) {
-    try {
-        return boost::locale::conv::utf_to_utf<char>(text, boost::locale::conv::stop);
-    } catch (const boost::locale::conv::conversion_error&) {
-        return boost::locale::conv::utf_to_utf<char>(text) + '\xFF';
-    }
-}
 
 bool is_utf8(std::string_view bytes) {
     while (!bytes.empty()) {
@@ -24,57 +16,36 @@ bool is_utf8(std::string_view bytes) {
 }
 
 TextLines::TextLines(std::istream& input, std::size_t longest) : input_(input), longest_(longest) {
-    for (int byte = 0; begun_.size() < 3 && (byte = take_byte()) >= 0;) {
-        begun_ += static_cast<char>(byte);
-    }
-    const bool marked = begun_.starts_with("\xFF\xFE") || begun_.starts_with("\xFE\xFF");
-    // Without a mark, a text that begins with a letter or sign of ASCII shows itself.
-    is_wide_ = marked || (begun_.size() >= 2 && (begun_[0] == 0) != (begun_[1] == 0));
-    is_little_endian_ = is_wide_ && (marked ? begun_[0] == '\xFF' : begun_[1] == 0);
-    if (marked) begun_.erase(0, 2);
-    if (begun_ == "\xEF\xBB\xBF") begun_.clear();
-    std::reverse(begun_.begin(), begun_.end());
-    next_ = take_unit();
+    read_unit();
+    const std::string start = next_ + static_cast<char>(input_.peek());
+    if (input_.eof()) return;
+    if (start != support::utf16_little_endian && start != support::utf16_big_endian) return;
+    read_unit();
+    mark_ = start;
+    read_unit();
 }
 
-int TextLines::take_byte() {
-    const int byte = input_.get();
-    if (byte >= 0) ++bytes_read_;
-    return byte;
+void TextLines::read_unit() {
+    next_.resize(mark_.empty() ? 1 : 2);
+    input_.read(next_.data(), std::ssize(next_));
+    next_.resize(static_cast<std::size_t>(input_.gcount()));
+    bytes_read_ += next_.size();
 }
 
-/// A byte, or two that belong together; -1 at the end.
-int TextLines::take_unit() {
-    const auto take = [this] {
-        if (begun_.empty()) return take_byte();
-        const auto byte = static_cast<unsigned char>(begun_.back());
-        begun_.pop_back();
-        return int{byte};
+Result<std::string> TextLines::next() {
+    const auto is_at = [this](char ascii) {
+        if (mark_.empty()) return next_.starts_with(ascii);
+        const std::size_t low = mark_ == support::utf16_little_endian ? 0 : 1;
+        return next_.size() == 2 && next_[low] == ascii && next_[1 - low] == '\0';
     };
-    const int first = take();
-    if (!is_wide_ || first < 0) return first;
-    const int second = take();
-    if (second < 0) return second;
-    return is_little_endian_ ? second << 8 | first : first << 8 | second;
-}
-
-bool TextLines::next(std::string& line) {
-    line.clear();
-    if (next_ < 0) return false;
-    std::u16string wide;
-    while (next_ >= 0 && next_ != '\n' && next_ != '\r') {
-        if (std::max(line.size(), wide.size()) == longest_) break;
-        if (is_wide_) {
-            wide += static_cast<char16_t>(next_);
-        } else {
-            line += static_cast<char>(next_);
-        }
-        next_ = take_unit();
+    std::string line = mark_;
+    for (std::size_t n = 0; n < longest_ && !at_end() && !is_at('\r') && !is_at('\n'); ++n) {
+        line += next_;
+        read_unit();
     }
-    if (is_wide_) line = utf16_to_utf8(wide);
-    if (next_ == '\r' && (next_ = take_unit()) != '\n') return true;
-    if (next_ == '\n') next_ = take_unit();
-    return true;
+    if (is_at('\r')) read_unit();
+    if (is_at('\n')) read_unit();
+    return support::decode_text(std::move(line));
 }
 
 }  // namespace quorate::apps

@@ -4,47 +4,37 @@
 #include <cstddef>
 #include <cstdint>
 #include <istream>
-#include <optional>
 #include <string>
 #include <string_view>
 
-#include "support/base64.h"
+#include "quorate/result.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
 
 /// Whether `bytes` are well-formed UTF-8 (RFC 3629: no overlong forms, no surrogates).
 bool is_utf8(std::string_view bytes);
-/// Converts `text`. If it is invalid UTF-16, the result is invalid UTF-8, so is_utf8() detects it.
-std::string utf16_to_utf8(const std::u16string& text);
-/// The lines of a text as people save it: UTF-8, or UTF-16 with or without a byte-order mark; by
-/// whatever they end. Bytes in other encodings come as they are.
-///
-///   TextLines lines(std::cin, 1000);
-///   for (std::string line; lines.next(line);) …
+
+/// Reads the lines of a text file, which may end in LF, CRLF or CR. support::decode_text() states
+/// the encodings.
 class TextLines {
 public:
-    /// What stands behind `longest` bytes of a line comes as another one.
+    /// A line of more than `longest` code units is split.
     TextLines(std::istream& input, std::size_t longest);
-    /// False: there is no more.
-    bool next(std::string& line);
+    bool at_end() const { return next_.empty(); }
+    /// Returns the next line in UTF-8, or the error of support::decode_text().
+    Result<std::string> next();
     std::uint64_t bytes_read() const { return bytes_read_; }
 
 private:
-    int take_byte();
-    int take_unit();
+    void read_unit();
 
     std::istream& input_;
     const std::size_t longest_;
     std::uint64_t bytes_read_ = 0;
-    std::string begun_;  ///< its first bytes, which tell the encoding
-    int next_ = 0;       ///< the unit that comes next; -1: the end
-    bool is_wide_ = false;
-    bool is_little_endian_ = false;
+    std::string mark_;  ///< the byte order mark if the text is UTF-16, and otherwise empty
+    std::string next_;  ///< the bytes of the next code unit; empty at the end of the input
 };
-
-using support::from_base64;
-using support::to_base64;
 
 /// Returns `text` in quotes for an error message, shortened if it is overlong.
 inline std::string quoted(const std::string& text) {

@@ -6,6 +6,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
 #include "apps/common/option_words.h"
+#include "support/base64.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
@@ -304,7 +305,7 @@ private:
 
 Json describe_bytes(std::string_view data) {
     if (is_utf8(data)) return std::string(data);
-    return Json{{"base64", to_base64(data)}};
+    return Json{{"base64", support::to_base64(data)}};
 }
 
 std::optional<std::string> read_bytes(const Json& described) {
@@ -312,7 +313,7 @@ std::optional<std::string> read_bytes(const Json& described) {
     if (!described.is_object() || described.size() != 1) return std::nullopt;
     const auto encoded = described.find("base64");
     if (encoded == described.end() || !encoded->is_string()) return std::nullopt;
-    return from_base64(encoded->get<std::string>());
+    return support::from_base64(encoded->get<std::string>());
 }
 
 std::optional<Json> describe_event(const Event& event) {

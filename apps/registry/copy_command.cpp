@@ -44,15 +44,16 @@ void end_copy_at_a_signal() {
 void read_logins(std::istream& input, const std::string& source, std::vector<std::string>& logins) {
     constexpr std::size_t most_bytes = 64 << 10;
     const std::size_t before = logins.size();
-    TextLines lines(input, most_bytes);
-    for (std::string line; lines.next(line);) {
+    for (TextLines lines(input, most_bytes); !lines.at_end();) {
+        const auto line = lines.next();
         if (lines.bytes_read() >= most_bytes)
             throw Unusable{source + " is too long: credentials must be shorter than 64 KiB"};
-        if (line.empty()) continue;
-        if (line.find(':') == std::string::npos) {
+        if (!line) throw Unusable{source + ' ' + line.error().message};
+        if (line->empty()) continue;
+        if (line->find(':') == std::string::npos) {
             throw Unusable{source + " has an invalid line: expected USER:PASSWORD"};
         }
-        logins.push_back(line);
+        logins.push_back(*line);
     }
     if (logins.size() == before)
         throw Unusable{source + " cannot be read, or contains no USER:PASSWORD line"};

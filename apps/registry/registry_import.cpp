@@ -103,17 +103,19 @@ public:
 private:
     Result<> read_all() {
         TextLines lines(std::cin, longest_node_line);
-        std::string line;
-        for (std::size_t number = 1; lines.next(line); ++number) {
+        for (std::size_t number = 1; !lines.at_end(); ++number) {
+            const auto line = lines.next();
             if (lines.bytes_read() > most_bytes_read) {
                 return Error{ErrorCode::bad_argument, "standard input is longer than 16 GiB"};
             }
-            if (line.find_first_not_of(" \t") == line.npos) continue;
             const std::string where = "line " + std::to_string(number);
-            if (line.size() >= longest_node_line) {
+            if (!line)
+                return Error{line.error().code, where + ": the input " + line.error().message};
+            if (line->find_first_not_of(" \t") == std::string::npos) continue;
+            if (line->size() >= longest_node_line) {
                 return Error{ErrorCode::too_large, where + " is longer than 100 MiB"};
             }
-            auto node = parse_node(line);
+            auto node = parse_node(*line);
             if (!node) return Error{node.error().code, where + ": " + node.error().message};
             nodes_.push_back(std::move(*node));
         }

@@ -26,11 +26,13 @@ Result<std::string> read_text_file(const std::string& file) {
     const auto bytes = read_short_file(file);
     if (!bytes) return bytes.error();
     std::istringstream input(*bytes);
-    TextLines lines(input, bytes->size());
     std::string text;
-    for (std::string line; lines.next(line);) text += line + '\n';
-    if (text.find('\0') == std::string::npos) return text;
-    return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
+    for (TextLines lines(input, bytes->size()); !lines.at_end();) {
+        const auto line = lines.next();
+        if (!line) return wrong(file + ' ' + line.error().message);
+        text += *line + '\n';
+    }
+    return text;
 }
 
 /// Parses the text of the file myid, and returns the number that is its first word. Returns an

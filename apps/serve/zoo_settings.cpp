@@ -1,10 +1,10 @@
 #include "apps/serve/zoo_settings.h"
 
+#include <kj/encoding.h>
+
 #include <algorithm>
 #include <cctype>
 #include <cstdint>
-
-#include "apps/common/encoding.h"
 
 namespace quorate::apps {
 
@@ -26,7 +26,9 @@ std::string take_unicode_escapes(std::string_view& text) {
         if (std::from_chars(text.data() + 2, end, unit, 16).ptr != end) break;
         units += static_cast<char16_t>(unit);
     }
-    return units.empty() ? std::string() : utf16_to_utf8(units);
+    if (units.empty()) return {};
+    const auto decoded = kj::decodeUtf16(kj::arrayPtr(units.data(), units.size()));
+    return {decoded.begin(), decoded.end()};
 }
 
 /// Removes the front of `text`, up to the end of the line or a character in `ends`. Returns that
@@ -62,8 +64,6 @@ std::string take_property_text(std::string_view& text, std::string_view ends, st
 }  // namespace
 
 ZooSettings::ZooSettings(std::string_view text) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
     for (skip_any(text, " \t\f\r\n"); !text.empty(); skip_any(text, " \t\f\r\n")) {
         if (text.front() == '#' || text.front() == '!') {
             text.remove_prefix(std::min(text.find_first_of("\r\n"), text.size()));

@@ -51,7 +51,6 @@ TEST_F(SavedFile, configuration_accepts_common_encodings_and_spellings) {
         "\xEF\xBB\xBF" + plain,
         utf16(plain, true),
         utf16(plain, false),
-        utf16(plain, true, false),
         crlf,
         "Group = test.A\nBEACON=off\nname\t=\trelay 7  \n",
         "--group = test.A\n--beacon = off\n--name = relay 7",
@@ -165,12 +164,13 @@ TEST_F(SavedFile, key_file_accepts_common_encodings_and_rejects_invalid_keys) {
     const std::string key = line.substr(line.find("= ") + 2, 40);
     for (const std::string& form :
          {"\xEF\xBB\xBF" + line, utf16(whole, true), "Secret_Key=\"" + key + "\"\r\n",
-          "; mine\nsecret-key = " + key + " # of relay 7\n"}) {
+          "; mine\rsecret-key = " + key + " # of relay 7\n"}) {
         EXPECT_EQ(complaint(folder_, save(form), token), "") << form;
     }
     const std::pair<std::string, const char*> refused[] = {
         {line + line, "line 2: found a second secret key"},
         {"# a key\nsecret-key = " + key.substr(1), "line 2: invalid secret key"},
+        {utf16(whole, true, false), "UTF-16 without a byte order mark"},
         {bytes_of(folder_.file("m.pub")), "contains a public key"},
     };
     for (const auto& [form, why] : refused) {
@@ -193,6 +193,8 @@ TEST_F(SavedFile, token_is_independent_of_the_files_encoding) {
         Member second("second", with_token(form, {"--seed", first.endpoint}));
         EXPECT_FALSE(second.process.await_event("joined").is_null()) << form;
     }
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "UTF-16 without a byte order mark",
+                        complaint(folder_, keys[1], save(utf16("plant 4\n", true, false))));
     for (const char* form : {"# the token\nplant 4\n", "\"plant 4\"\n", "token = plant 4\n",
                              "plant 4 # the token\n"}) {
         const std::string errors = complaint(folder_, keys[1], save(form));

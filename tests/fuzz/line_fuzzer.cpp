@@ -5,6 +5,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/line_io.h"
 #include "apps/member/member_commands.h"
+#include "support/base64.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace quorate::fuzz {
@@ -34,7 +35,7 @@ struct Spelling {
     /// Any bytes, also those that would be read as others.
     static std::string spell(const std::string& text) {
         require(!text.empty(), "a text is not empty");
-        return R"({"base64": ")" + to_base64(text) + R"("})";
+        return R"({"base64": ")" + support::to_base64(text) + R"("})";
     }
     /// In quotes a name may hold blanks, and is never the sign for the last sender.
     static std::string spell_name(const std::string& name) {
@@ -75,7 +76,7 @@ struct Spelling {
     }
     /// What may be empty, too.
     static std::string spell_data(const std::string& data) {
-        return R"({"base64": ")" + to_base64(data) + R"("})";
+        return R"({"base64": ")" + support::to_base64(data) + R"("})";
     }
     static std::string spell_version(std::int64_t version) {
         return version == any_version ? "" : "--version " + std::to_string(version) + " ";

@@ -6,6 +6,7 @@
 #include "base/endpoint.h"
 #include "base/text.h"
 #include "registry/path.h"
+#include "support/base64.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace quorate::fuzz {
@@ -30,7 +31,7 @@ void check_characters(std::string_view text) {
         require(printable && *printable >= 1 && *printable <= 64, "a name has 1 to 64 characters");
         require(text.size() <= 256, "four bytes a character at most");
     }
-    const std::string encoded = apps::to_base64(text);
+    const std::string encoded = support::to_base64(text);
     require(encoded.size() == (text.size() + 2) / 3 * 4,
             "base64 takes four digits for three bytes");
 }

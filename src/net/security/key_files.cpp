@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/file_text.h"
 #include "net/addresses/address.h"
 #include "support/safe_text.h"
+#include "support/text_encoding.h"
 #include "support/trim.h"
 
 namespace quorate::net {
@@ -32,11 +32,12 @@ std::string reason(int error) {
 
 using support::trimmed;
 
-/// The next line of `rest`, which is shortened by it.
+/// Removes the first line of `rest` and returns it. A line ends in LF, CRLF or CR.
 std::string_view take_line(std::string_view& rest) {
-    const std::size_t end = rest.find('\n');
-    const std::string_view line = rest.substr(0, end);
-    rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
+    const std::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
+    rest.remove_prefix(line.size());
+    if (rest.starts_with('\r')) rest.remove_prefix(1);
+    if (rest.starts_with('\n')) rest.remove_prefix(1);
     return line;
 }
 
@@ -126,11 +127,10 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
                      option + " (" + support::excerpt(file) + ") cannot be read: " + reason(errno)};
     }
     std::error_code error;
-    auto content = read_small_file(file, error);
+    const auto content = read_small_file(file, error);
     if (!content) {
         return Error{ErrorCode::bad_argument,
-                     option + " (" + support::excerpt(file) +
-                         ") cannot be read: expected a readable regular file of at most 4 KiB"};
+                     option + " (" + support::excerpt(file) + ") " + content.error().message};
     }
     Result<std::string> secret = find(*content);
     // Only then: nobody should protect a file that is the wrong one.
@@ -168,7 +168,8 @@ Result<std::string> find_secret_key(const std::string& file, const std::string& 
 }
 
 Result<std::string> find_token(const std::string& file, std::string_view content) {
-    const std::string token(trimmed(take_line(content)));
+    // A token may be binary, so a CR within it does not end it.
+    const std::string token(trimmed(content.substr(0, content.find('\n'))));
     if (token.empty()) {
         return Error{ErrorCode::bad_argument,
                      "Security::token (" + support::excerpt(file) +
@@ -211,22 +212,23 @@ std::optional<std::string> find_value(std::string_view content, std::string_view
     return std::move(values.front().second);
 }
 
-std::optional<std::string> read_small_file(const std::string& file, std::error_code& error) {
-    const auto fail = [&] {
-        error.assign(errno, std::generic_category());
-        return std::nullopt;
+Result<std::string> read_small_file(const std::string& file, std::error_code& error) {
+    const auto fail = [&](int cause) {
+        error.assign(cause, std::generic_category());
+        return Error{ErrorCode::bad_argument,
+                     "cannot be read: expected a readable regular file of at most 4 KiB"};
     };
     // Without waiting: a pipe that lies there must not hold anybody up.
     const Fd fd([&] { return ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK); });
     struct stat state {};
-    if (!fd || fstat(fd.get(), &state) != 0) return fail();
-    if (!S_ISREG(state.st_mode)) return std::nullopt;
+    if (!fd || fstat(fd.get(), &state) != 0) return fail(errno);
+    if (!S_ISREG(state.st_mode)) return fail(0);
     std::string content(max_file_bytes + 1, '\0');
     const ssize_t size = read(fd.get(), content.data(), content.size());
-    if (size < 0) return fail();
-    if (size > static_cast<ssize_t>(max_file_bytes)) return std::nullopt;
+    if (size < 0) return fail(errno);
+    if (size > static_cast<ssize_t>(max_file_bytes)) return fail(0);
     content.resize(static_cast<std::size_t>(size));
-    return base::as_text(std::move(content));
+    return support::decode_text(std::move(content));
 }
 
 }  // namespace quorate::net

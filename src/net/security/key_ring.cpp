@@ -105,6 +105,8 @@ void KeyRing::read_file(const std::string& name, base::Nanos now, Reading& into)
         into.problems.insert(path +
                              " has no valid public key: its former key is revoked in 10 s, unless "
                              "the file is corrected");
+    } else if (!content && !error) {
+        into.problems.insert(path + " is ignored, because it " + content.error().message);
     } else {
         into.problems.insert(
             path + " is ignored: expected a readable file with exactly one valid public key" +

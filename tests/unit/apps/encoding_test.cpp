@@ -5,16 +5,23 @@
 
 #include <sstream>
 
+#include "support/base64.h"
+
 namespace quorate::apps {
 namespace {
 
 using Lines = std::vector<std::string>;
 
+/// Returns the lines of `text`, or only the message of the first error.
 Lines lines_of(const std::string& text, std::size_t longest = 100) {
     std::istringstream input(text);
     TextLines lines(input, longest);
     Lines all;
-    for (std::string line; lines.next(line);) all.push_back(line);
+    while (!lines.at_end()) {
+        const auto line = lines.next();
+        if (!line) return {line.error().message};
+        all.push_back(*line);
+    }
     EXPECT_EQ(lines.bytes_read(), text.size());
     return all;
 }
@@ -32,12 +39,10 @@ TEST(TextLines, SplitAtLfCrLfAndCrInEachEncoding) {
     EXPECT_EQ(lines_of(text), lines);
     EXPECT_EQ(lines_of(text + "\r\n"), lines);
     EXPECT_EQ(lines_of("\xEF\xBB\xBF" + text), lines);
-    EXPECT_EQ(lines_of(as_utf16(text, true)), lines);
-    EXPECT_EQ(lines_of(as_utf16(text, false)), lines);
     EXPECT_EQ(lines_of("\xFF\xFE" + as_utf16(text, true)), lines);
     EXPECT_EQ(lines_of("\xFE\xFF" + as_utf16(text, false)), lines);
     EXPECT_EQ(lines_of(""), Lines{});
-    EXPECT_EQ(lines_of("\xEF\xBB\xBF"), Lines{});
+    EXPECT_EQ(lines_of("\xFF\xFE"), Lines{});
     EXPECT_EQ(lines_of("\n\r"), (Lines{"", ""}));
 }
 
@@ -46,6 +51,32 @@ TEST(TextLines, PreserveNonAsciiCharacters) {
     // U+010A contains the byte of a line feed, and U+1F600 is a surrogate pair.
     EXPECT_EQ(lines_of(std::string("\xFF\xFE\x0A\x01\x3D\xD8\x00\xDE", 8)),
               Lines{"\xC4\x8A\xF0\x9F\x98\x80"});
+}
+
+TEST(TextLines, NameTheCauseIfTheInputIsNotText) {
+    const std::string little = as_utf16("a\n", true);
+    const std::string big = as_utf16("a\n", false);
+    const std::pair<std::string, const char*> inputs[] = {
+        {little, "UTF-16 without a byte order mark"},
+        {big, "UTF-16 without a byte order mark"},
+        {std::string("\xFF\xFE\0\0", 4) + as_utf16(little, true), "UTF-32"},
+        {std::string("\0\0\xFE\xFF", 4) + as_utf16(big, false), "UTF-32"},
+        {"\xFF\xFE" + little + 'b', "ends within a character"},
+        {"\xFF\xFE\x3D\xD8" + little, "unpaired surrogate"},
+        {"\xFE\xFF" + big + "\xDC\x01", "unpaired surrogate"},
+    };
+    for (const auto& [input, cause] : inputs)
+        EXPECT_PRED_FORMAT2(::testing::IsSubstring, cause, lines_of(input).at(0));
+}
+
+TEST(Base64, AcceptsOnlyTheCanonicalForm) {
+    EXPECT_EQ(support::to_base64("\xFF\x01"), "/wE=");
+    EXPECT_EQ(support::from_base64("/wE="), "\xFF\x01");
+    EXPECT_EQ(support::from_base64(""), "");
+    for (const char* text : {"/wE", "/wE==", "/wF=", "/wE=\n", "/w E=", "/wE=AAAA", "_wE=",
+                             "\xC3\xA9"
+                             "AA"})
+        EXPECT_FALSE(support::from_base64(text)) << text;
 }
 
 TEST(TextLines, AreSplitAtTheLengthLimit) {

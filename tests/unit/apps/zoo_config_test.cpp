@@ -118,7 +118,6 @@ TEST(ZooConfig, UsesTheConfiguredListenAddresses) {
 
 TEST(ZooConfig, ParsesJavaPropertiesSyntax) {
     const auto config = parse_zoo_config(
-        "\xEF\xBB\xBF"
         "dataDir = /d \r\n# a=\\\r\nserver.1=a\\:2888\\:3888\r\nclientPort 2190\r\n"
         "enforce.auth.enabled: true\nenforce.auth.schemes=digest, \\\r\n  "
         "x509\njute.maxbuffer=0x200000",
