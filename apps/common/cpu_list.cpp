@@ -1,7 +1,8 @@
 #include "apps/common/cpu_list.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -10,10 +11,8 @@ namespace {
 constexpr int highest_cpu = 1023;
 
 std::optional<int> parse_cpu(std::string_view text) {
-    int cpu = -1;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), cpu);
-    const bool whole = problem == std::errc() && end == text.data() + text.size();
-    if (!whole || cpu < 0 || cpu > highest_cpu) return std::nullopt;
+    const auto cpu = support::parse_number<int>(text);
+    if (!cpu || *cpu < 0 || *cpu > highest_cpu) return std::nullopt;
     return cpu;
 }
 

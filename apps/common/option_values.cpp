@@ -1,25 +1,18 @@
 #include "apps/common/option_values.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 
 #include "apps/common/command_line.h"
 #include "apps/common/encoding.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
 namespace {
 
 constexpr std::uint64_t longest_ms = std::uint64_t{365} * 24 * 3600 * 1000;
-
-std::optional<std::uint64_t> parse_number(const std::string& text) {
-    std::uint64_t number = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (problem != std::errc() || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
 
 }  // namespace
 
@@ -30,7 +23,7 @@ void refuse(const std::string& option, const std::string& what) {
 std::uint64_t number_in(const Values& values, const std::string& option, std::uint64_t low,
                         std::uint64_t high) {
     const std::string text = values.text(option);
-    const auto number = parse_number(text);
+    const auto number = support::parse_number<std::uint64_t>(text);
     if (!number || *number < low || *number > high) {
         refuse(option, "must be an integer from " + std::to_string(low) + " to " +
                            std::to_string(high) + ", not " + quoted(text));

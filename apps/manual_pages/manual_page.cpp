@@ -1,7 +1,7 @@
 #include "apps/manual_pages/manual_page.h"
 
 #include <algorithm>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <sstream>
 
 #include "apps/common/option_values.h"
@@ -36,14 +36,10 @@ std::string plain(std::string_view text) {
     return escaped;
 }
 
-std::string capitals(std::string text) {
-    for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    return text;
-}
-
 std::string begin_page(const std::string& title, std::string_view summary) {
-    return ".TH " + capitals(title) + " 1 \"\" \"Quorate " QUORATE_VERSION "\" \"Quorate\"\n" +
-           ".SH NAME\n" + plain(title) + " \\- " + plain(summary) + "\n";
+    return ".TH " + boost::to_upper_copy(title) +
+           " 1 \"\" \"Quorate " QUORATE_VERSION "\" \"Quorate\"\n" + ".SH NAME\n" + plain(title) +
+           " \\- " + plain(summary) + "\n";
 }
 
 /// Returns the placeholder for the option's value ("VALUE" or "a|b|c"), or an empty string for a
@@ -115,7 +111,7 @@ std::string manual_page(const Subcommand& subcommand) {
         for (const auto& option : group.options.options()) describe(page, *option);
     }
     for (const Chapter& chapter : manual.chapters) {
-        page << ".SH " << plain(capitals(chapter.heading)) << "\n.nf\n"
+        page << ".SH " << plain(boost::to_upper_copy(chapter.heading)) << "\n.nf\n"
              << plain(chapter.text) << ".fi\n";
     }
     describe(page, exit_statuses_of(manual));

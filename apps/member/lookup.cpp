@@ -1,7 +1,7 @@
 #include "apps/member/lookup.h"
 
 #include <algorithm>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include "apps/common/encoding.h"
 #include "apps/member/member_commands.h"
@@ -9,11 +9,6 @@
 namespace quorate::apps {
 
 namespace {
-
-std::string lower(std::string text) {
-    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return text;
-}
 
 Error bad(std::string message) {
     return {ErrorCode::bad_argument, std::move(message)};
@@ -38,7 +33,7 @@ template <class SomeId>
 Result<SomeId> find_one(const std::string& written, const std::deque<SomeId>& ids,
                         ErrorCode unknown, const std::string& what) {
     if (const auto id = SomeId::from_hex(written)) return *id;
-    const std::string digits = lower(written);
+    const std::string digits = boost::to_lower_copy(written);
     std::vector<SomeId> meant;
     for (const SomeId& id : ids) {
         if (id.hex().starts_with(digits)) meant.push_back(id);
@@ -54,7 +49,7 @@ Result<SomeId> find_one(const std::string& written, const std::deque<SomeId>& id
 
 Result<MemberId> find_member(const std::string& written, const std::vector<MemberInfo>& members) {
     if (const auto id = MemberId::from_hex(written)) return *id;
-    const std::string digits = lower(written);
+    const std::string digits = boost::to_lower_copy(written);
     std::vector<MemberInfo> meant;
     for (const MemberInfo& member : members) {
         const bool begins = digits.size() >= fewest_digits && member.id.hex().starts_with(digits);

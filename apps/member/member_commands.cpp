@@ -1,11 +1,11 @@
 #include "apps/member/member_commands.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "apps/common/nearest.h"
 #include "apps/common/words.h"
 #include "apps/member/registry_commands.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -50,10 +50,8 @@ std::optional<Voting> read_kind(std::string_view word) {
 
 /// 1 to `most`, and nothing behind it.
 std::optional<std::int64_t> read_number(std::string_view word, std::int64_t most) {
-    std::int64_t number = 0;
-    const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), number);
-    if (problem != std::errc() || end != word.data() + word.size()) return std::nullopt;
-    if (number < 1 || number > most) return std::nullopt;
+    const auto number = support::parse_number<std::int64_t>(word);
+    if (!number || *number < 1 || *number > most) return std::nullopt;
     return number;
 }
 

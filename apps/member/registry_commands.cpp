@@ -1,27 +1,20 @@
 #include "apps/member/registry_commands.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "apps/common/json_input.h"
 #include "apps/common/nearest.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
 namespace {
 
-std::optional<std::int64_t> read_version(std::string_view word) {
-    std::uint32_t version = 0;
-    const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), version);
-    if (problem != std::errc() || end != word.data() + word.size()) return std::nullopt;
-    return version;
-}
-
 /// Consumes "--version VERSION" if it comes next. Returns false if VERSION is not a valid number.
 bool take_version(Words& words, std::int64_t& version) {
     Words ahead = words;
     if (ahead.next() != "--version") return true;
-    const auto read = read_version(ahead.next());
+    const auto read = support::parse_number<std::uint32_t>(ahead.next());
     if (!read) return false;
     version = *read;
     words = ahead;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/program_options.hpp>
-#include <charconv>
 #include <utility>
 
 #include "apps/common/command_line.h"
@@ -12,6 +11,7 @@
 #include "apps/common/security_options.h"
 #include "apps/query/member_config.h"
 #include "apps/registry/registry_tool.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -127,14 +127,12 @@ std::vector<std::string> take_words(Arguments& arguments,
 Duration milliseconds_in(const po::variables_map& map, const std::string& option,
                          std::int64_t least) {
     const std::string text = map[option].as<std::string>();
-    std::int64_t number = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (problem != std::errc() || end != text.data() + text.size() || number < least ||
-        number > longest_timeout_ms) {
+    const auto number = support::parse_number<std::int64_t>(text);
+    if (!number || *number < least || *number > longest_timeout_ms) {
         throw Unusable{"--" + option + " must be an integer from " + std::to_string(least) +
                        " to " + std::to_string(longest_timeout_ms) + ", not " + quoted(text)};
     }
-    return std::chrono::milliseconds(number);
+    return std::chrono::milliseconds(*number);
 }
 
 struct OptionOfSome {
@@ -207,12 +205,11 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
     options.dry_run = map["dry-run"].as<bool>();
     if (map.count("version") == 0) return;
     const std::string text = map["version"].as<std::string>();
-    std::uint32_t version = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), version);
-    if (problem != std::errc() || end != text.data() + text.size()) {
+    const auto version = support::parse_number<std::uint32_t>(text);
+    if (!version) {
         throw Unusable{"--version must be an integer from 0 to 4294967295, not " + quoted(text)};
     }
-    options.version = version;
+    options.version = *version;
 }
 
 void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {

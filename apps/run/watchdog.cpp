@@ -3,7 +3,6 @@
 #include <sys/un.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <cstddef>
 #include <cstring>
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "apps/member/service_manager.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -44,12 +44,8 @@ std::optional<pid_t> sender_in_program(msghdr& message) {
 std::optional<std::uint64_t> number_after_key(const std::vector<std::string>& lines,
                                               std::string_view key) {
     for (const std::string& line : lines) {
-        if (!line.starts_with(key)) continue;
-        const char* end = line.data() + line.size();
-        std::uint64_t count = 0;
-        const auto parsed = std::from_chars(line.data() + key.size(), end, count);
-        if (parsed.ec != std::errc() || parsed.ptr != end) break;
-        return count;
+        if (line.starts_with(key))
+            return support::parse_number<std::uint64_t>(line.substr(key.size()));
     }
     return std::nullopt;
 }

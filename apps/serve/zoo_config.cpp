@@ -12,6 +12,7 @@
 #include "apps/serve/zoo_refusals.h"
 #include "apps/serve/zoo_settings.h"
 #include "apps/serve/zoo_syntax.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -44,15 +45,13 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
     std::optional<std::uint64_t> id;
     std::istringstream words(text);
     for (std::string word; words >> word;) {
-        std::uint64_t number = 0;
-        const char* const last = word.data() + word.size();
-        const auto [end, error] = std::from_chars(word.data(), last, number);
-        if (error != std::errc() || end != last) {
+        const auto number = support::parse_number<std::uint64_t>(word);
+        if (!number) {
             if (id) break;
             return wrong("myid must hold only the N from the server.N line for this server, not " +
                          quoted(word.substr(0, max_shown)));
         }
-        if (id && *id != number) {
+        if (id && id != number) {
             return wrong("myid holds both " + std::to_string(*id) + " and " + word + ": keep one");
         }
         id = number;

@@ -3,7 +3,7 @@
 #include <kj/encoding.h>
 
 #include <algorithm>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <cstdint>
 
 namespace quorate::apps {
@@ -139,10 +139,7 @@ std::optional<bool> switch_in(std::string_view value) {
 }
 
 std::string in_lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& each : lower)
-        each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-    return lower;
+    return boost::to_lower_copy(std::string(text));
 }
 
 }  // namespace quorate::apps

@@ -1,9 +1,10 @@
 #include "quorate/recipes/hash_ring.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <utility>
+
+#include "support/number.h"
 
 namespace quorate {
 
@@ -30,11 +31,8 @@ std::uint64_t spread(std::uint64_t number) {
 /// Returns the weight stored in a member's node, clamped to [1, most_weight]. Returns 1 if the data
 /// is not an unsigned 32-bit integer.
 std::uint32_t weight_of(const Node& member) {
-    const std::string_view data = member.data();
-    std::uint32_t weight = 0;
-    const auto [end, problem] = std::from_chars(data.data(), data.data() + data.size(), weight);
-    const bool is_weight = problem == std::errc() && end == data.data() + data.size();
-    return is_weight ? std::clamp(weight, 1u, most_weight) : 1;
+    return std::clamp(support::parse_number<std::uint32_t>(member.data()).value_or(1), 1u,
+                      most_weight);
 }
 
 /// Returns the member's score for `key` (rendezvous hashing): the maximum of one hash per unit of

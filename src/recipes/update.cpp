@@ -1,24 +1,12 @@
 #include "quorate/recipes/update.h"
 
-#include <charconv>
 #include <memory>
 #include <utility>
 
 #include "recipes/until_known.h"
+#include "support/number.h"
 
 namespace quorate {
-
-namespace {
-
-std::optional<std::int64_t> number_in(std::string_view text) {
-    if (text.empty()) return 0;
-    std::int64_t number = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (problem != std::errc() || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
-
-}  // namespace
 
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
     const Node node = registry.find(path);
@@ -48,7 +36,7 @@ void add(Registry& registry, const std::string& path, std::int64_t amount,
          const std::function<void(Result<std::int64_t> sum)>& done) {
     const auto sum = std::make_shared<std::optional<std::int64_t>>();
     const auto edit = [sum, amount](const std::string& data) -> std::optional<std::string> {
-        *sum = number_in(data);
+        *sum = data.empty() ? 0 : support::parse_number<std::int64_t>(data);
         if (*sum && __builtin_add_overflow(**sum, amount, &**sum)) sum->reset();
         if (!*sum) return std::nullopt;
         return std::to_string(**sum);

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -19,6 +18,7 @@
 #include <thread>
 
 #include "storage/real_folder.h"
+#include "support/number.h"
 
 namespace quorate::storage {
 
@@ -35,11 +35,7 @@ std::optional<int> descriptor_named(std::string_view path, int standard) {
     if (path == "/dev/stdin") return STDIN_FILENO;
     if (path == "/dev/stdout") return STDOUT_FILENO;
     for (const std::string_view prefix : {"/dev/fd/", "/proc/self/fd/"}) {
-        if (!path.starts_with(prefix)) continue;
-        int number = 0;
-        const char* const end = path.data() + path.size();
-        const auto parsed = std::from_chars(path.data() + prefix.size(), end, number);
-        if (parsed.ec == std::errc{} && parsed.ptr == end) return number;
+        if (path.starts_with(prefix)) return support::parse_number<int>(path.substr(prefix.size()));
     }
     return std::nullopt;
 }

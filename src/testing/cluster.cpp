@@ -1,6 +1,5 @@
 // Implements Cluster: checks the arguments, and passes each call to the Simulation.
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
@@ -11,6 +10,7 @@
 #include "base/hidden.h"
 #include "channel/packet.h"
 #include "quorate/testing.h"
+#include "support/number.h"
 #include "testing/faults.h"
 #include "testing/leaders.h"
 #include "testing/sim/time_service.h"
@@ -45,9 +45,7 @@ std::string_view environment(const char* name) {
 std::uint64_t choose_seed(const ClusterOptions& options) {
     const std::string_view text = environment("QUORATE_TEST_SEED");
     if (text.empty()) return options.seed ? *options.seed : std::random_device()();
-    std::uint64_t seed = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seed);
-    if (error == std::errc() && end == text.data() + text.size()) return seed;
+    if (const auto seed = support::parse_number<std::uint64_t>(text)) return *seed;
     throw Failure("invalid QUORATE_TEST_SEED \"" + std::string(text) +
                   "\": expected the number from a failure's report");
 }

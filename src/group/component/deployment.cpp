@@ -1,11 +1,11 @@
 #include "group/component/deployment.h"
 
-#include <charconv>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 
 #include "storage/open_directory.h"
+#include "support/number.h"
 
 namespace quorate::group {
 
@@ -29,11 +29,9 @@ Error invalid_variable(const char* name, const char* expected) {
 Result<std::uint32_t> size_in_environment() {
     constexpr const char* name = "QUORATE_DEFAULT_SIZE";
     const std::string_view text = environment_variable(name);
-    std::uint32_t size = 0;
-    if (text.empty()) return size;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-    if (error != std::errc{} || end != text.data() + text.size() || size < 1 ||
-        size > GroupSpec::max_size)
+    if (text.empty()) return 0U;
+    const std::uint32_t size = support::parse_number<std::uint32_t>(text).value_or(0);
+    if (size < 1 || size > GroupSpec::max_size)
         return invalid_variable(name, "a number from 1 to 1000");
     return size;
 }

@@ -1,10 +1,10 @@
 #include "zookeeper/ensemble/address.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/endpoint.h"
 #include "registry/path.h"
+#include "support/number.h"
 #include "support/safe_text.h"
 
 namespace quorate::ensemble {
@@ -20,9 +20,7 @@ Error unreadable_address(std::string_view where, const std::string& why) {
 }
 
 bool is_port(std::string_view text) {
-    unsigned port = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), port);
-    return problem == std::errc() && end == text.data() + text.size() && port >= 1 && port <= 65535;
+    return support::parse_number<std::uint16_t>(text) > 0;
 }
 
 /// Returns `server` with the default port appended if it has none, or an empty string if it is

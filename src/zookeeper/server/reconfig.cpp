@@ -4,6 +4,7 @@
 
 #include "quorate/zookeeper_servers.h"
 #include "registry/path.h"
+#include "support/number.h"
 #include "zookeeper/server/lists.h"
 
 namespace quorate::zookeeper {
@@ -36,7 +37,7 @@ std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Recon
     EnsembleConfig after = is_whole ? EnsembleConfig{} : before;
     after.version = before.version + 1;
     while (!asked.leaving.empty()) {
-        const auto id = number_in<std::uint64_t>(take_item(asked.leaving, ","));
+        const auto id = support::parse_number<std::uint64_t>(take_item(asked.leaving, ","));
         if (!id) return std::nullopt;
         after.servers.erase(*id);
     }

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "support/number.h"
 #include "support/safe_text.h"
 #include "zookeeper/server/lists.h"
 
@@ -12,7 +13,7 @@ namespace quorate {
 
 namespace {
 
-using zookeeper::number_in;
+using support::parse_number;
 using zookeeper::take_item;
 
 /// Removes a leading "HOST:" from `text` and returns HOST. Returns an empty string if the host is
@@ -29,8 +30,8 @@ std::optional<EnsembleServer> server_in(std::string_view text) {
     EnsembleServer server;
     std::string_view among_servers = take_item(text, ";");
     server.host = take_host(among_servers);
-    server.port = number_in<std::uint16_t>(take_item(among_servers, ":")).value_or(0);
-    const auto election_port = number_in<std::uint16_t>(take_item(among_servers, ":"));
+    server.port = parse_number<std::uint16_t>(take_item(among_servers, ":")).value_or(0);
+    const auto election_port = parse_number<std::uint16_t>(take_item(among_servers, ":"));
     server.observes = among_servers == "observer";
     const bool has_role = server.observes || among_servers == "participant";
     if (server.host.empty() || server.port == 0 || !election_port) return std::nullopt;
@@ -40,7 +41,7 @@ std::optional<EnsembleServer> server_in(std::string_view text) {
     if (for_clients.empty()) return server;
     const bool names_host = for_clients.find(':') != for_clients.npos;
     server.client_host = take_host(for_clients);
-    const auto client_port = number_in<std::uint16_t>(for_clients);
+    const auto client_port = parse_number<std::uint16_t>(for_clients);
     if (!client_port || (names_host && server.client_host.empty())) return std::nullopt;
     server.client_port = *client_port;
     return server;
@@ -65,14 +66,15 @@ Result<EnsembleConfig> parse_ensemble(std::string_view text) {
         std::string_view value = take_item(text, "\n,");
         if (value.empty()) continue;
         const std::string name(take_item(value, "="));
-        const auto version = number_in<std::uint64_t>(value, 16);
+        const auto version = parse_number<std::uint64_t>(value, 16);
         if (name == "version" && version) {
             ensemble.version = *version;
             continue;
         }
-        const auto id = name.starts_with(prefix)
-                            ? number_in<std::uint64_t>(std::string_view(name).substr(prefix.size()))
-                            : std::nullopt;
+        const auto id =
+            name.starts_with(prefix)
+                ? parse_number<std::uint64_t>(std::string_view(name).substr(prefix.size()))
+                : std::nullopt;
         if (!id) {
             return Error{ErrorCode::bad_argument,
                          support::excerpt(name) +
@@ -114,10 +116,10 @@ std::string to_string(const EnsembleConfig& ensemble) {
 std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
     constexpr std::string_view prefix = "server-";
     for (const Property& property : member.properties) {
-        if (property.name == server_id_property) return number_in<std::uint64_t>(property.value);
+        if (property.name == server_id_property) return parse_number<std::uint64_t>(property.value);
     }
     if (!member.name.starts_with(prefix)) return std::nullopt;
-    return number_in<std::uint64_t>(std::string_view(member.name).substr(prefix.size()));
+    return parse_number<std::uint64_t>(std::string_view(member.name).substr(prefix.size()));
 }
 
 }  // namespace quorate
