@@ -1,6 +1,6 @@
 # Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
 # first builds exactly the files that the packages contain.
-#   libquorateABI    libquorate.so.ABI and libquorate_observe.so.ABI, where ABI is a version such as 0.2
+#   libquorateABI    libquorate.so.ABI and libquorate_observe.so.ABI, where ABI is a version such as 0.4
 #   libquorate-c1    libquorate-c.so.1, the C interface; it contains its own copy of the library
 #   libquorate-dev   the headers, and the package files for CMake and pkg-config
 #   libquorate-testingABI  libquorate_testing.so.ABI; only libquorate-dev depends on it

@@ -211,10 +211,8 @@ void take_real_time(const Values& values, MemberOptions& member) {
         }
         threads.cpus = *cpus;
     }
-    member.real_time = {.group = threads,
-                        .io = threads,
-                        .action = threads,
-                        .lock_memory = values.map["lock-memory"].as<bool>()};
+    member.real_time = {
+        .group = threads, .action = threads, .lock_memory = values.map["lock-memory"].as<bool>()};
     check_by_library(member);
 }
 

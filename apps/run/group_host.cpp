@@ -11,7 +11,7 @@ namespace quorate::apps {
 
 GroupHost::GroupHost(Group& group, std::function<void(const std::string&)> warn)
     : group_(group), warn_(std::move(warn)) {
-    (void)group_.subscribe(std::string(standby::ending_topic));
+    (void)group_.subscribe(standby::ending_topic);
 }
 
 std::optional<standby::Host::StoredNode> GroupHost::find(const char* path) {
@@ -28,7 +28,7 @@ void GroupHost::store(const char* path, std::string data, std::optional<std::uin
 }
 
 void GroupHost::publish(std::string_view topic, std::string data) {
-    (void)group_.publish(std::string(topic), std::move(data));
+    (void)group_.publish(topic, std::move(data));
 }
 
 bool GroupHost::set_property(const char* name, std::string value) {

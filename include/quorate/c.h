@@ -102,7 +102,7 @@ enum quorate_code {
 const char* quorate_error_message(void);
 /// Returns a static string such as "ok" or "no_leader", or "unknown" for an invalid code. Any thread; lock-free.
 const char* quorate_error_name(int code);
-/// Returns the version of the loaded library as a static string, such as "0.2.0". Any thread; lock-free.
+/// Returns the version of the loaded library as a static string, such as "0.4.0". Any thread; lock-free.
 const char* quorate_version(void);
 
 // ---- values ----
@@ -247,7 +247,7 @@ enum quorate_event_kind {
 
 /// An event. Fields that its kind does not set are 0 or "". Later releases may append fields.
 typedef struct quorate_event {
-    /// sizeof(quorate_event) in the loaded library. Check it before you read a field added after 0.2.0.
+    /// sizeof(quorate_event) in the loaded library. Check it before you read a field that follows `internal`.
     size_t struct_size;
     int kind;           ///< a quorate_event_kind
     int error;          ///< a quorate_code; if it is nonzero, `text` holds the error message

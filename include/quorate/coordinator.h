@@ -14,6 +14,7 @@
 // busy for seconds costs it nothing. After fork() the child makes a Coordinator of its own.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -176,13 +177,13 @@ public:
     /// exception from a handler pass; the other events wait. Returns how many events were handled:
     /// 0 after the timeout, when a signal interrupted the wait, when events of a pulled group wait,
     /// and when called from a handler. A stated component_timeout bounds the time between two calls.
-    std::size_t dispatch(Duration timeout = Duration::zero());
-    /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
+    ///
+    /// It handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
     /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is 0,
     /// it does not wait. The limit excludes the clients of serve_registry() and the registry's callbacks,
     /// which have no backlog; the result counts those callbacks too. Each command that a Replicated
     /// applies counts as an event.
-    std::size_t dispatch(Duration timeout, std::size_t max_events);
+    std::size_t dispatch(Duration timeout = Duration::zero(), std::size_t max_events = SIZE_MAX);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();
     /// level-triggered. It can be readable though no event waits, for example after 2.5 s without a call, to check

@@ -73,7 +73,7 @@ struct MemberInfo {
     bool voter = false;  ///< holds a seat
     bool alive = true;   ///< heard lately, as far as this member can tell
     std::vector<Property> properties = {};  ///< sorted by name
-    std::string endpoint = {};  ///< where the others reach it; empty if an older member tells it to an Inspector
+    std::string endpoint = {};  ///< the address at which the other members reach it
     bool operator==(const MemberInfo&) const = default;
 };
 
@@ -332,7 +332,7 @@ struct GroupStatus {
     /// faster timing (Group::retime()).
     std::chrono::steady_clock::time_point lease_until = {};
     bool disk_full = false;  ///< DiskState::full: this member takes no part in decisions
-    /// By which this member goes now. Nothing: it has not started yet, or is of a version that doesn't tell.
+    /// The timing that this member uses now; empty until it has started.
     std::optional<Timing> timing = {};
     /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that takes over once the
     /// component resigns. None if there is no such member.
@@ -353,13 +353,13 @@ struct GroupStatus {
     /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
     /// member has met none within the last seconds. Two components may then act as the leader.
     std::string other_leader = {};
-    /// The group's protocol level. 0 before the member has joined, in a leaderless group, and from a member before 0.4.0.
+    /// The group's protocol level. 0 before the member has joined, and in a leaderless group.
     std::uint16_t protocol_level = 0;
     /// The oldest release of Quorate that can open the group's data, so that all members can return to it, such as
-    /// "0.3.0". Empty if `protocol_level` is 0, or newer than this member supports.
+    /// "0.4.0". Empty if `protocol_level` is 0, or newer than this member supports.
     std::string oldest_release = {};
     /// The names of the members whose authorized keys differ from this member's. A key that any member authorizes has
-    /// access to the group. With more than 16 members, only the leader compares all. Members before 0.4.0 never appear.
+    /// access to the group. With more than 16 members, only the leader compares all.
     std::vector<std::string> keys_differ = {};
     bool pair = false;  ///< GroupSpec::pair
     /// In a pair: the other voter's name, if it has been silent for election_max or blocks the pair with a full disk,

@@ -222,26 +222,18 @@ public:
     }
 
     /// To every member that has subscribed to the beginning of `topic` (up to 1 KiB, without zero bytes). Done: as send().
-    Request publish(std::string topic, Payload data, Completion done = {});
-    Request publish(std::string topic, std::string text, Completion done = {}) {
-        return publish(std::move(topic), detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Topic>
-    Request publish(const Topic& topic, Payload data, Completion done = {}) {
-        return publish_view(detail::view_of(topic), std::move(data), std::move(done));
-    }
-    template <ByteView Topic>
-    Request publish(const Topic& topic, std::string text, Completion done = {}) {
+    Request publish(std::string_view topic, Payload data, Completion done = {});
+    Request publish(std::string_view topic, std::string text, Completion done = {}) {
         return publish(topic, detail::for_request(std::move(text)), std::move(done));
     }
-    template <ByteView Topic, ByteView Bytes>
-    Request publish(const Topic& topic, const Bytes& bytes, Completion done = {}) {
+    template <ByteView Bytes>
+    Request publish(std::string_view topic, const Bytes& bytes, Completion done = {}) {
         return publish(topic, detail::for_request(bytes), std::move(done));
     }
     /// From now on this member gets the News whose topic begins with `topic`; empty: all.
     /// The subscription also applies after this Group is left and joined again.
-    Request subscribe(std::string topic, Completion done = {});
-    Request unsubscribe(std::string topic, Completion done = {});  ///< takes a subscribe() back
+    Request subscribe(std::string_view topic, Completion done = {});
+    Request unsubscribe(std::string_view topic, Completion done = {});  ///< takes a subscribe() back
 
     /// Shows a small value beside this member's name, as long as it is a member (in every incarnation). An empty value
     /// removes it. At most 16, names up to 64 bytes, values up to 1 KiB. All members, this one included, get MemberChanged
@@ -251,18 +243,18 @@ public:
 
     /// Asks all members that have a vote, this one included, about `topic` (up to 64 KiB). Done:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult.
-    Request request_vote(std::string topic, VoteOptions options = {}, Completion done = {});
+    ///
+    /// If the request is accepted, `on_result` is called exactly once, after `done` and just before
+    /// the handler of the same VoteResult. That event is never dropped. If the request fails or this
+    /// member leaves first, the outcome is `lost` and VoteResult::error has the reason. Further error at
+    /// once: would_block, if outstanding requests and waiting callbacks total MemberOptions::mailbox_commands.
+    Request request_vote(std::string_view topic, VoteOptions options = {}, Completion done = {},
+                         VoteCallback on_result = {});
     template <ByteView Topic>
     Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {},
                          VoteCallback on_result = {}) {
         return request_vote(detail::view_of(topic), options, std::move(done), std::move(on_result));
     }
-    /// If the request is accepted, `on_result` is called exactly once, after `done` and just before
-    /// the handler of the same VoteResult. That event is never dropped. If the request fails or this
-    /// member leaves first, the outcome is `lost` and VoteResult::error has the reason. Further error at
-    /// once: would_block, if outstanding requests and waiting callbacks total MemberOptions::mailbox_commands.
-    Request request_vote(std::string_view topic, VoteOptions options, Completion done,
-                         VoteCallback on_result);
 
     /// This member's vote. Done: counted, or on its way. Voting the same again changes nothing. You
     /// may vote before this member knows the poll: the vote then waits for the poll, up to
@@ -285,17 +277,16 @@ public:
     /// bad_argument (also if the vote's timeout would end at `at` or later); by RequestDone:
     /// clock_unsynchronised (this member's own clock, or the group clock has jumped since the last call
     /// of action_time()), too_late, would_block.
-    Request request_action(std::string topic, Duration at, ActionOptions options = {},
-                           Completion done = {});
+    ///
+    /// `on_result` receives the result of the action's vote, as in request_vote(). The action may
+    /// still take place after the errors unknown_outcome and left.
+    Request request_action(std::string_view topic, Duration at, ActionOptions options = {},
+                           Completion done = {}, VoteCallback on_result = {});
     template <ByteView Topic>
     Request request_action(const Topic& topic, Duration at, ActionOptions options = {},
                            Completion done = {}, VoteCallback on_result = {}) {
         return request_action(detail::view_of(topic), at, options, std::move(done), std::move(on_result));
     }
-    /// `on_result` receives the result of the action's vote, as in request_vote(). The action may
-    /// still take place after the errors unknown_outcome and left.
-    Request request_action(std::string_view topic, Duration at, ActionOptions options,
-                           Completion done, VoteCallback on_result);
 
     /// Requests an action that is due `delay` after this call, and is otherwise like request_action().
     /// `delay` must exceed the vote's timeout. VoteRequest::at has the scheduled time.
@@ -303,16 +294,13 @@ public:
     /// events show times on the requester's clock.
     ///
     ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms});
-    Request request_action_in(std::string topic, Duration delay, ActionOptions options = {},
-                              Completion done = {});
+    Request request_action_in(std::string_view topic, Duration delay, ActionOptions options = {},
+                              Completion done = {}, VoteCallback on_result = {});
     template <ByteView Topic>
     Request request_action_in(const Topic& topic, Duration delay, ActionOptions options = {},
                               Completion done = {}, VoteCallback on_result = {}) {
         return request_action_in(detail::view_of(topic), delay, options, std::move(done), std::move(on_result));
     }
-    /// `on_result` receives the result of the action's vote, as in request_action().
-    Request request_action_in(std::string_view topic, Duration delay, ActionOptions options,
-                              Completion done, VoteCallback on_result);
 
     /// Calls an action off, through the log. Any member may do so, until the action's margin before
     /// its moment. Done: it is off. Members that had it armed get ActionCancelled; if the vote was
@@ -404,9 +392,8 @@ public:
     /// there when retime() is done. A timing too fast for network or disks leaves nobody to take it back.
     ///
     /// Further errors: bad_argument if the times are not in their order, election_min is below 10 ms, or
-    /// election_max above GroupSpec::refound_after; refused while the group has members of an older version,
-    /// or has not been complete since they were updated; refused if election_min falls below the leader's round
-    /// trip to a quorum; too_late if another timing was asked for meanwhile.
+    /// election_max above GroupSpec::refound_after; refused if election_min falls below the leader's round
+    /// trip to a quorum; too_late if another timing was requested meanwhile.
     ///
     ///   if (auto done = feeder.await(feeder.retime(Timing::wan())); !done) log(done.error().message);
     Request retime(const Timing& timing, Completion done = {});
@@ -540,7 +527,6 @@ private:
     explicit Group(std::unique_ptr<Impl> impl);
     Impl& impl() const;
     int duplicate_descriptor() const;
-    Request publish_view(std::string_view topic, Payload data, Completion done);
     std::unique_ptr<Impl> impl_;
 };
 

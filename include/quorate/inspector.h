@@ -67,8 +67,7 @@ struct InspectedStatus {
     std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
     std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
     std::vector<TransferStatus> transfers = {};  ///< the transfers that the member is sending
-    /// The file that authorizes the inspector's key, relative to the member's directory of authorized keys. Empty without
-    /// keys, and from a member before 0.4.0.
+    /// The file that authorizes the inspector's key, relative to the member's directory of authorized keys. Empty without keys.
     std::string key_file = {};
     /// How many of the GroupStatus::size planned members are absent or silent. 0 in a leaderless group.
     std::uint32_t missing = 0;
@@ -101,7 +100,7 @@ struct InspectedNode {
     std::int64_t changed_ms = 0;
     std::uint64_t children = 0;  ///< how many it has
     bool withheld = false;       ///< `data` is empty because not everybody may read it
-    /// The number of the last change by which a child came or went; 0: none ever did, or the member doesn't tell.
+    /// The number of the last change that created or removed a child; 0 if there was none.
     std::uint64_t children_changed_at = 0;
 };
 
@@ -141,7 +140,7 @@ public:
     // Error: no_answer, with a sentence that says what is known of the reason.
     Result<InspectedStatus> status();  ///< its Group::status()
     Result<InspectedElections> elections();  ///< its Group::elections()
-    /// The latest votes and timed actions that it knows, open ones too. A member of an older build tells of none.
+    /// Returns the latest votes and timed actions that the member knows, including open ones.
     Result<InspectedPolls> polls();
 
     /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by

@@ -11,8 +11,7 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The status of one replica, as its member last reported it. Members that run Quorate 0.1.0 send no such
-/// reports.
+/// The status of one replica, as its member last reported it.
 struct ReplicaStatus {
     MemberId id;
     std::string name;           ///< the member's name

@@ -16,8 +16,7 @@ enum class PathState : std::uint8_t {
     /// only the path of the TCP connection has a known state, and the other paths are `unknown`.
     unknown,
     up,        ///< the peer acknowledges datagrams on this path
-    /// The path carries TCP but no datagrams, because UDP is blocked, a UDP port is already in use,
-    /// or the peer's version of Quorate does not support datagrams.
+    /// The path carries TCP but no datagrams, because UDP is blocked or a UDP port is already in use.
     tcp_only,
     down,      ///< the peer does not respond on this path
 };

@@ -44,7 +44,6 @@ struct ThreadOptions {
 
 struct RealTime {
     ThreadOptions group = {};   ///< the group's worker: connections, timers, elections, votes
-    ThreadOptions io = {};      ///< checked like the others, but no thread uses it
     ThreadOptions action = {};  ///< the thread that wakes up for timed actions
     /// mlockall(2): locks the whole process until it ends, except the deep parts of the library's
     /// stacks. It may also limit malloc to one arena (docs/how-to/small_devices.md).

@@ -26,7 +26,6 @@ enum class Kind : std::uint8_t {
     /// and each member sees for itself who is there. No leader, no votes, no ordered messages, no
     /// actions (`not_coordinated`), no incarnation.
     membership,
-    default_kind = membership,  ///< another name for it
 };
 
 enum class Role : std::uint8_t {
@@ -221,8 +220,7 @@ struct MemberOptions {
     /// While Coordinator::serve_registry() admits clients without a login or a certificate, the member's own host is exempt.
     bool registry_needs_key = false;
     /// For the third machine beside two controllers. This member has a seat and the data, but never holds the lease,
-    /// and takes no part in polls and timed actions. Requires Role::member, and takes one of its 16 properties. The group
-    /// adopts protocol level 7 once all voters are present and support it. Until then, this member is in the electorate.
+    /// and takes no part in polls and timed actions. Requires Role::member, and takes one of its 16 properties.
     bool tie_breaker = false;
     /// Keeps apart applications that use the same group name on one network: members with two different nonempty
     /// values ignore each other. A member without a value joins the first application that it meets, and then ignores

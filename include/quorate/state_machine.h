@@ -106,8 +106,7 @@ struct ReplicatedOptions {
     /// The version of your state machine. Raise it when you add commands or change the snapshot's
     /// format. If the replicas' snapshots differ, the group prefers to store the snapshot from the
     /// replica with the highest version, unless that is an observer which is newer than the replicas
-    /// of all full members. A nonzero value is refused while any member runs Quorate
-    /// 0.1.0. Once a nonzero value is in use, members that run 0.1.0 cannot join.
+    /// of all full members.
     std::uint32_t version = 0;
     /// If true, this member holds the lease only while the replica is current and has applied all commands of former
     /// leaders. Creating the replica makes Group::am_leader() false until then. A leader whose replica has a fault
@@ -147,7 +146,6 @@ public:
     /// - left: this member has left the group. The command may still be applied, unless submit()
     ///   itself returned this error.
     /// - would_block: too many commands have accumulated since the last snapshot.
-    /// - refused: a member runs a version of Quorate without replicated state machines.
     /// - machine_failed, returned by submit() itself: this replica has no valid state, so the
     ///   command was not submitted.
     /// - machine_failed, on completion: apply() threw for this command. Do not submit it again: it
@@ -177,8 +175,7 @@ public:
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
-    /// Deletes the machine's snapshot and commands from the group. Fails with `refused` while any
-    /// member runs Quorate 0.1.0.
+    /// Deletes the machine's snapshot and commands from the group.
     ///
     /// All replicas of the machine report `lost` and stop. Their members can still hold the lease.
     /// Once the request has completed, a new Replicated of the same name starts a new machine.

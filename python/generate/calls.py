@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from . import table
 from .headers import Function, Scope, Variable
@@ -36,12 +36,6 @@ class Call:
         return bool(self.scope.name) and not self.function.is_static
 
 
-def _merged(short: Function, long: Function) -> Function:
-    """Returns one function for an overload and its longer form. The added parameters become optional."""
-    added = [replace(each, value="{}") for each in long.parameters[len(short.parameters) :]]
-    return replace(short, parameters=[*short.parameters, *added], doc=f"{short.doc}\n{long.doc}")
-
-
 def calls_of(scope: Scope) -> dict[str, list[Call]]:
     """Returns the calls to bind for `scope`, grouped by C++ function name."""
     functions = list(scope.functions)
@@ -51,10 +45,7 @@ def calls_of(scope: Scope) -> dict[str, list[Call]]:
     for function in functions:
         # send(Payload) and send(std::string) have the same signature in Python, so only the first is kept.
         shape = repr([each.type.replace("Payload", "std::string") for each in function.parameters])
-        forms = by_name.setdefault(function.name, {})
-        if len(forms) == 1 and scope.full_name(function.name) in table.EXTENDED:
-            forms[shape] = _merged(forms.popitem()[1], function)
-        forms.setdefault(shape, function)
+        by_name.setdefault(function.name, {}).setdefault(shape, function)
     return {
         name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all.values(), 1)]
         for name, all in by_name.items()

@@ -23,10 +23,6 @@ LEFT_OUT = {
 # Classes that python/by_hand defines as subclasses of built-in types: Exception, int and str.
 BY_HAND = {"Error", "Request", "Id"}
 
-# Functions whose second overload only appends parameters to the first. Each becomes one Python function in which the
-# appended parameters are optional.
-EXTENDED = {"Group::request_vote", "Group::request_action", "Group::request_action_in"}
-
 # Structs that are ordered field by field, like operator<=> in C++.
 ORDERED = {"FencingToken"}
 

@@ -109,9 +109,9 @@ class PythonWriter:
 
     def _field(self, field: Variable, scope: Scope) -> str:
         if scope.kind == "enum":
-            if field.value and not field.value.isidentifier():
+            if field.value:
                 raise Unknown(f"{scope.full_name(field.name)}: enumerators must be numbered implicitly from 0")
-            return f"{field.name} = {field.value or field.name!r}"
+            return f"{field.name} = {field.name!r}"
         type = self.types.parse(field.type, scope)
         default = self.types.default(field, scope).removeprefix(f"{scope.name}.")
         if field.name in table.SECRETS and type.name == "std::string":

@@ -36,7 +36,6 @@ std::optional<Error> find_problem(const std::string& thread, const ThreadOptions
 
 std::optional<Error> find_problem(const RealTime& options) {
     if (auto problem = find_problem("group", options.group)) return problem;
-    if (auto problem = find_problem("I/O", options.io)) return problem;
     return find_problem("action", options.action);
 }
 

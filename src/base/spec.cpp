@@ -85,7 +85,7 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                                                   std::to_string(spec.max_voters) +
                                                   ") must be an odd number from 1 to 15"};
     }
-    if (spec.durable && spec.kind == Kind::default_kind) {
+    if (spec.durable && spec.kind == Kind::membership) {
         return Error{ErrorCode::bad_argument,
                      "GroupSpec::durable requires Kind::coordinated: a leaderless group (kind "
                      "membership) has no "

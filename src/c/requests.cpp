@@ -89,7 +89,7 @@ int quorate_answer(quorate_group* group, quorate_id question, const void* data, 
 int quorate_publish(quorate_group* group, const char* topic, const void* data, size_t size,
                     quorate_callback done, void* context) {
     return guarded(__func__, [&] {
-        return cpp(group).publish(std::string_view(required(topic, "topic")), bytes(data, size),
+        return cpp(group).publish(required(topic, "topic"), bytes(data, size),
                                   completion(done, context));
     });
 }

@@ -119,7 +119,7 @@ bool read_spec(schema_log::GroupSpec::Reader reader, GroupSpec& spec) {
     spec.durable = false;
     if (spec.size == 0 || find_problem(spec)) return false;
     spec.durable = reader.getDurable();
-    return read_enum(reader.getKind(), Kind::default_kind, spec.kind);
+    return read_enum(reader.getKind(), Kind::membership, spec.kind);
 }
 
 void write_spec(schema_log::GroupSpec::Builder builder, const GroupSpec& spec) {

@@ -15,11 +15,4 @@ inline bool is_real_time() {
     return policy == SCHED_FIFO || policy == SCHED_RR || policy == SCHED_DEADLINE;
 }
 
-/// Returns whether a thread that the caller starts inherits a real-time policy. It does not under
-/// SCHED_RESET_ON_FORK.
-inline bool new_threads_are_real_time() {
-    const int policy_and_flag = sched_getscheduler(0);
-    return policy_and_flag == SCHED_FIFO || policy_and_flag == SCHED_RR;
-}
-
 }  // namespace quorate::io

@@ -20,17 +20,13 @@ std::string host_in(const std::string& endpoint) {
 }
 }  // namespace
 
-Request advertise(Group& group, const std::string& name, std::string address) {
-    return group.set_property(std::string(mark) + name, std::move(address));
-}
-
 Request advertise(Group& group, const std::string& name, std::string address,
                   const AdvertOptions& options) {
     const auto known = options.fail_if_exists ? discover(group, name) : std::nullopt;
     if (known) {
         return Error{ErrorCode::node_exists, name + " is already advertised at " + known->address};
     }
-    return advertise(group, name, std::move(address));
+    return group.set_property(std::string(mark) + name, std::move(address));
 }
 
 Result<std::string> advertise(Group& group, const std::string& name) {

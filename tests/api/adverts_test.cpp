@@ -7,7 +7,7 @@ namespace quorate::testing {
 namespace {
 
 TEST(Adverts, are_discovered_without_a_quorum_and_removed_when_their_member_leaves) {
-    const GroupSpec spec{.size = 1, .kind = Kind::default_kind};
+    const GroupSpec spec{.size = 1, .kind = Kind::membership};
     Room room;
     Member& light = room.add(spec);
     ASSERT_TRUE(room.await([&] { return light.group.size() == 1; }));

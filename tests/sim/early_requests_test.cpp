@@ -155,7 +155,7 @@ protected:
 
     static Profile leaderless() {
         Profile profile = group_of(1);
-        profile.spec.kind = Kind::default_kind;
+        profile.spec.kind = Kind::membership;
         return profile;
     }
 };

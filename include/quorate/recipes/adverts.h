@@ -42,9 +42,8 @@ struct AdvertOptions {
 /// Advertises `address` under `name`. An empty address withdraws the advert. A member can have at
 /// most 16 properties, including its adverts. A name can have at most 57 printable characters. Does
 /// not block.
-Request advertise(Group& group, const std::string& name, std::string address);
 Request advertise(Group& group, const std::string& name, std::string address,
-                  const AdvertOptions& options);
+                  const AdvertOptions& options = {});
 /// Chooses an address, advertises it under `name`, and returns it. The address consists of the host
 /// at which other members reach this member, and a free port. The port is not reserved, so start
 /// listening on it immediately. To complete a partial address instead, use address() (address.h).

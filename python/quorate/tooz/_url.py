@@ -93,8 +93,7 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
 
     spec = quorate.GroupSpec(size=count("size"), timing=timing, durable="data_dir" in given)
     if spec.size > 7:
-        # Version 0.2.0 disables refounding above 7 members. Do the same, because the spec must match that of its
-        # members and data directories.
+        # The spec must match that of members of 0.4.0, and of existing data directories.
         spec = dataclasses.replace(spec, refound_after=None)
     defaults = quorate.MemberOptions()
     options = quorate.MemberOptions(

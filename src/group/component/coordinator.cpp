@@ -355,9 +355,6 @@ Request Coordinator::leave_group(Group& group) {
 Request Coordinator::stop_group(Group& group) {
     return group.impl().leave(true);
 }
-std::size_t Coordinator::dispatch(Duration timeout) {
-    return dispatch(timeout, group::InprocMailbox::all_events);
-}
 std::size_t Coordinator::dispatch(Duration timeout, std::size_t max_events) {
     return impl_->in_child() ? 0 : impl_->dispatch(timeout, max_events);
 }

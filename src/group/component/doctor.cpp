@@ -137,7 +137,7 @@ Finding examine_scheduling(const RealTime& wanted) {
     const struct {
         const ThreadOptions& options;
         const char* thread;
-    } threads[] = {{wanted.group, "group"}, {wanted.io, "I/O"}, {wanted.action, "action"}};
+    } threads[] = {{wanted.group, "group"}, {wanted.action, "action"}};
     for (const auto& [options, thread] : threads) {
         const auto tried = try_scheduling(options, thread);
         if (tried) continue;
@@ -145,7 +145,7 @@ Finding examine_scheduling(const RealTime& wanted) {
                 "Apply the remedy named in this finding, or remove the scheduling option."};
     }
     const ThreadOptions nothing;
-    if (wanted.group != nothing || wanted.io != nothing || wanted.action != nothing) {
+    if (wanted.group != nothing || wanted.action != nothing) {
         return {"real_time", Verdict::ok, "the requested thread scheduling is permitted", "", ""};
     }
     const bool could = try_scheduling({.policy = Scheduling::fifo, .priority = 1}, "group").ok();

@@ -6,7 +6,6 @@
 #include "group/component/group_impl.h"
 #include "group/thread/scheduling.h"
 #include "io/machine_refusals.h"
-#include "io/real_time_policy.h"
 
 namespace quorate {
 
@@ -19,11 +18,6 @@ Error left_before_done() {
 /// Returns whether the lease waits for the component to dispatch a newer registry.
 bool lease_awaits_registry(const io::LeaseSignals& signals) {
     return signals.awaits_component && signals.registry_seen < signals.registry_published;
-}
-
-bool is_real_time_worker(const ThreadOptions& options) {
-    if (options.policy == Scheduling::inherited) return io::new_threads_are_real_time();
-    return options.policy != Scheduling::other;
 }
 
 }  // namespace
@@ -76,7 +70,6 @@ Result<> Group::Impl::start_worker(group::LoopOptions options) {
     std::lock_guard lock(mutex_);
     spec_ = spec;
     clock_options_.store({member.clock, member.clock_error});
-    real_time_worker_ = is_real_time_worker(member.real_time.group);
     std::swap(options_, member);
     queue_full_ = std::move(queue_full);
     outstanding_ = std::move(outstanding);

@@ -309,7 +309,6 @@ private:
     /// The arguments of the last set_ready(), even if it was refused. The next join starts with
     /// them.
     std::optional<group::RetainedSettings::Readiness> readiness_;
-    bool real_time_worker_ = false;
     std::shared_ptr<const Error> queue_full_;  ///< built in advance: a refusal must not allocate
     std::unique_ptr<group::OutstandingRequests> outstanding_;  ///< null unless there is a thread_
     /// Set by join(), and reset by close(). It ends before what was sent, which it reads.

@@ -59,16 +59,9 @@ std::optional<Error> find_problem_in_action(std::string_view topic, Duration at,
     return std::nullopt;
 }
 
-io::StartPoll poll_of(std::string topic, const VoteOptions& options) {
-    return {.topic = std::move(topic),
-            .kind = options.kind,
-            .timeout = options.timeout,
-            .min_yes = options.min_yes};
-}
-
-io::RequestAction action_of(std::string topic, Duration at, const ActionOptions& options,
+io::RequestAction action_of(Duration at, const ActionOptions& options,
                             const base::GroupTimeReading& based_on) {
-    return {.topic = std::move(topic),
+    return {.topic = {},
             .kind = options.kind,
             .timeout = options.timeout,
             .at = at,
@@ -76,15 +69,6 @@ io::RequestAction action_of(std::string topic, Duration at, const ActionOptions&
             .margin = options.margin,
             .min_yes = options.min_yes,
             .based_on = based_on};
-}
-
-io::RequestAction action_after(Duration delay, const ActionOptions& options,
-                               const base::GroupTimeReading& now) {
-    // The clamp prevents an overflow. find_problem_in_action() rejects both limits.
-    const Duration at = now.time + std::clamp(delay, Duration::zero(), base::never);
-    io::RequestAction action = action_of({}, at, options, now);
-    action.is_relative = true;
-    return action;
 }
 
 std::optional<Error> find_problem_in_identities(const std::vector<std::string>& identities) {
@@ -177,14 +161,10 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
     constexpr bool has_data = requires {
         command.data;
     };
-    constexpr bool has_topic = requires {
-        command.topic;
-    };
     count_call();
-    // The caller's payload and topic are destroyed after the lock is released.
+    // The caller's payload is destroyed after the lock is released.
     Payload given_data;
-    std::string given_topic;
-    if constexpr (has_topic) {
+    if constexpr (requires { command.topic; }) {
         if (topic.size() > preallocated_message_bytes) command.topic = std::exchange(topic, {});
     }
     if constexpr (requires { command.leader_term; }) {
@@ -205,15 +185,6 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
             given_data = std::exchange(command.data, {});
     }
     if (auto refusal = find_refusal(on_result != nullptr)) return Request(std::move(refusal));
-    if constexpr (has_topic) {
-        // An ordinary worker frees a topic that was moved in, which spares the caller. A real-time
-        // worker must not: it could wait for the lock of the caller's malloc arena.
-        if (real_time_worker_ && topic.empty() &&
-            command.topic.size() <= preallocated_message_bytes) {
-            given_topic.swap(command.topic);
-            topic = given_topic;
-        }
-    }
     auto& entry = accept(std::move(done), topic, given_data.view());
     if constexpr (has_data) {
         if (!entry.data.empty()) command.data = Payload(entry.data, nullptr);
@@ -297,21 +268,17 @@ Request Group::answer(QuestionId question, Payload data, Completion done) {
     return impl().issue(io::Answer{0, question, std::move(data)}, std::move(done));
 }
 
-Request Group::publish(std::string topic, Payload data, Completion done) {
-    if (auto problem = find_problem_in_topic(topic)) return *problem;
-    return impl().issue(io::Publish{0, std::move(topic), std::move(data)}, std::move(done));
-}
-Request Group::publish_view(std::string_view topic, Payload data, Completion done) {
+Request Group::publish(std::string_view topic, Payload data, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
     return impl().issue(io::Publish{0, {}, std::move(data)}, std::move(done), topic);
 }
-Request Group::subscribe(std::string topic, Completion done) {
+Request Group::subscribe(std::string_view topic, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
-    return impl().issue(io::Subscribe{0, std::move(topic), true}, std::move(done));
+    return impl().issue(io::Subscribe{0, {}, true}, std::move(done), topic);
 }
-Request Group::unsubscribe(std::string topic, Completion done) {
+Request Group::unsubscribe(std::string_view topic, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
-    return impl().issue(io::Subscribe{0, std::move(topic), false}, std::move(done));
+    return impl().issue(io::Subscribe{0, {}, false}, std::move(done), topic);
 }
 
 Request Group::set_property(std::string name, std::string value, Completion done) {
@@ -332,15 +299,12 @@ Request Group::set_property(std::string name, std::string value, Completion done
 
 // ---- votes and actions ----
 
-Request Group::request_vote(std::string topic, VoteOptions options, Completion done) {
-    if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
-    return impl().issue(poll_of(std::move(topic), options), std::move(done));
-}
-
 Request Group::request_vote(std::string_view topic, VoteOptions options, Completion done,
                             VoteCallback on_result) {
     if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
-    return impl().issue(poll_of({}, options), std::move(done), topic, std::move(on_result));
+    io::StartPoll poll{
+        .topic = {}, .kind = options.kind, .timeout = options.timeout, .min_yes = options.min_yes};
+    return impl().issue(std::move(poll), std::move(done), topic, std::move(on_result));
 }
 
 Request Group::send_vote(PollId poll, bool yes, Completion done) {
@@ -348,36 +312,22 @@ Request Group::send_vote(PollId poll, bool yes, Completion done) {
     return impl().issue(io::SendVote{0, poll, yes}, std::move(done));
 }
 
-Request Group::request_action(std::string topic, Duration at, ActionOptions options,
-                              Completion done) {
-    const group::ActionTime clock = impl_->action_clock();
-    if (auto problem = find_problem_in_action(topic, at, options, clock.read())) return *problem;
-    return impl().issue(action_of(std::move(topic), at, options, clock.last_reading()),
-                        std::move(done));
-}
-
 Request Group::request_action(std::string_view topic, Duration at, ActionOptions options,
                               Completion done, VoteCallback on_result) {
     const group::ActionTime clock = impl_->action_clock();
     if (auto problem = find_problem_in_action(topic, at, options, clock.read())) return *problem;
-    return impl().issue(action_of({}, at, options, clock.last_reading()), std::move(done), topic,
+    return impl().issue(action_of(at, options, clock.last_reading()), std::move(done), topic,
                         std::move(on_result));
-}
-
-Request Group::request_action_in(std::string topic, Duration delay, ActionOptions options,
-                                 Completion done) {
-    const base::GroupTimeReading now = impl_->action_clock().reading();
-    io::RequestAction action = action_after(delay, options, now);
-    if (auto problem = find_problem_in_action(topic, action.at, options, now.time)) return *problem;
-    action.topic = std::move(topic);
-    return impl().issue(std::move(action), std::move(done));
 }
 
 Request Group::request_action_in(std::string_view topic, Duration delay, ActionOptions options,
                                  Completion done, VoteCallback on_result) {
     const base::GroupTimeReading now = impl_->action_clock().reading();
-    io::RequestAction action = action_after(delay, options, now);
-    if (auto problem = find_problem_in_action(topic, action.at, options, now.time)) return *problem;
+    // The clamp prevents an overflow. find_problem_in_action() rejects both limits.
+    const Duration at = now.time + std::clamp(delay, Duration::zero(), base::never);
+    if (auto problem = find_problem_in_action(topic, at, options, now.time)) return *problem;
+    io::RequestAction action = action_of(at, options, now);
+    action.is_relative = true;
     return impl().issue(std::move(action), std::move(done), topic, std::move(on_result));
 }
 

@@ -187,7 +187,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 /// 6. If both specs are leaderless, the member with the greater id yields.
 bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
-    const bool other = theirs.kind == Kind::default_kind;
+    const bool other = theirs.kind == Kind::membership;
     if ((!ours && !other) || group_.was_inside || context_.leaving || peer.same_spec) return false;
     const bool is_alone = peer.standing.quorum ? theirs.size == 1 : !peer.standing.company;
     const bool has_worked =

@@ -41,9 +41,7 @@ constexpr std::size_t released_a_turn = 4 << 20;
 
 /// What the worker can't find out on its own thread.
 Result<> check_real_time(const RealTime& wanted) {
-    for (const auto& [thread, name] : {std::pair(&wanted.io, "I/O"), {&wanted.action, "action"}}) {
-        if (auto tried = try_scheduling(*thread, name); !tried) return tried;
-    }
+    if (auto tried = try_scheduling(wanted.action, "action"); !tried) return tried;
     return wanted.lock_memory ? lock_memory() : Result<>(Done{});
 }
 

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 TEST(Adverts, discover_waits_for_an_advert) {
     GroupSpec spec = spec_of(1);
-    spec.kind = Kind::default_kind;
+    spec.kind = Kind::membership;
     Member light("light", spec);
     ASSERT_TRUE(await({&light}, [&] { return !light.endpoint.empty() && light.joined; }));
     Member lamp("lamp", spec, {light.endpoint});

@@ -87,20 +87,5 @@ TEST(ByteViews, TopicsOfAnyLengthArriveUnchanged) {
     EXPECT_EQ(news[0].data.view(), data);
 }
 
-TEST(ByteViews, AVoteTopicPassedByMoveArrivesIntactWithARealTimeWorker) {
-    Coordinator coordinator(options_of("member", {}, [](CoordinatorOptions& options) {
-        options.real_time.group = {.policy = Scheduling::fifo, .priority = 1};
-    }));
-    const auto joined = coordinator.join_group("room", "A", spec_of(1));
-    if (!joined && joined.error().code == ErrorCode::not_permitted)
-        GTEST_SKIP() << joined.error().message;
-    ASSERT_TRUE(joined);
-    std::string topic;
-    joined->on_vote_request([&](const VoteRequest& asked) { topic = asked.topic; });
-    ASSERT_TRUE(joined->await(joined->request_vote(std::string(256, 't'))));
-    coordinator.dispatch();
-    EXPECT_EQ(topic, std::string(256, 't'));
-}
-
 }  // namespace
 }  // namespace quorate::testing

@@ -85,7 +85,7 @@ TEST_F(Asked, keeps_the_links_to_so_many_askers_and_no_more) {
 
 class LeaderlessGroup : public LoneLoop {
 protected:
-    LeaderlessGroup() : LoneLoop({.size = 3, .kind = Kind::default_kind}) {}
+    LeaderlessGroup() : LoneLoop({.size = 3, .kind = Kind::membership}) {}
 
     /// Those from `first` up to `end` say Hello and answer this member's.
     void meet(std::size_t first, std::size_t end) {

@@ -55,8 +55,7 @@ void arm_an_action(Member& member) {
 TEST(RealTime, what_the_machine_refuses_is_an_error_of_joining) {
     Coordinator coordinator{{.component = "alone", .beacon = ""}};
     const ThreadOptions nowhere{.cpus = {1023}};
-    for (const RealTime& wanted :
-         {RealTime{.group = nowhere}, RealTime{.io = nowhere}, RealTime{.action = nowhere}}) {
+    for (const RealTime& wanted : {RealTime{.group = nowhere}, RealTime{.action = nowhere}}) {
         const auto joined =
             coordinator.join_group("room", "A", spec_of(1), {.beacon = "", .real_time = wanted});
         ASSERT_FALSE(joined);

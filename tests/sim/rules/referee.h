@@ -238,7 +238,7 @@ private:
     void told(Process&, const Replay&) {}
     template <class Other>
     void told(Process&, const Other&) {}
-    bool is_leaderless() const { return profile_.spec.kind == Kind::default_kind; }
+    bool is_leaderless() const { return profile_.spec.kind == Kind::membership; }
     void tell_company(Process&, MembershipOrder::Change change, MemberId member);
     void tell_membership(Process&, MembershipOrder::Change change, MemberId member);
 

@@ -261,7 +261,7 @@ Profile draw_durable_profile(std::uint64_t seed) {
 
 Profile draw_default_profile(std::uint64_t seed) {
     Profile profile = draw_profile(seed);
-    profile.spec.kind = Kind::default_kind;
+    profile.spec.kind = Kind::membership;
     if (profile.resize_to > profile.spec.size) {
         profile.machines -= profile.resize_to - profile.spec.size;
     }

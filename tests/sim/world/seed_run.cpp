@@ -277,7 +277,7 @@ Verdict run_default_seed(std::uint64_t seed, const RunOptions& options) {
 
 Verdict run_packet_seed(std::uint64_t seed, const RunOptions& options) {
     const Profile profile = draw_packet_profile(seed);
-    return profile.spec.kind == Kind::default_kind
+    return profile.spec.kind == Kind::membership
                ? run_world<DefaultSettling>(profile, seed, options)
                : run_world<Settling>(profile, seed, options);
 }

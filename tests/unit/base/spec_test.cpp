@@ -60,9 +60,9 @@ TEST(GroupSpec, GivesUpNoSoonerThanAnElectionTakes) {
 
 TEST(GroupSpec, OfADefaultGroupNothingCouldBeKept) {
     EXPECT_EQ(problem_of(GroupSpec{.durable = true}), "");
-    EXPECT_NE(problem_of(GroupSpec{.kind = Kind::default_kind, .durable = true})
-                  .find("GroupSpec::durable"),
-              std::string::npos);
+    EXPECT_NE(
+        problem_of(GroupSpec{.kind = Kind::membership, .durable = true}).find("GroupSpec::durable"),
+        std::string::npos);
 }
 
 TEST(GroupSpec, DiffersInASentence) {
@@ -82,7 +82,7 @@ TEST(GroupSpec, HasNoDifferenceThatIsNotSaid) {
     const GroupSpec others[] = {
         {.size = 4},
         {.max_voters = 5},
-        {.kind = Kind::default_kind},
+        {.kind = Kind::membership},
         {.timing = {.heartbeat = 50ms + 1ns}},
         {.timing = {.election_min = 151ms}},
         {.timing = {.election_max = 301ms}},

@@ -111,7 +111,7 @@ TEST(Hello, OfSomebodyOutsideKnowsNoIncarnation) {
 TEST(Hello, TellsASpecThatThisVersionDoesNotKnow) {
     GroupSpec other = spec();
     other.durable = true;
-    other.kind = Kind::default_kind;
+    other.kind = Kind::membership;
     EXPECT_EQ(sent_and_received(JoinRequest{introduction(), other, 44}).spec, other)
         << "so that it can be refused with a sentence";
 }

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 struct Guest : AmongOthers {
     Guest() : AmongOthers(1) {
-        context.options.spec.kind = Kind::default_kind;
+        context.options.spec.kind = Kind::membership;
         company.open();
     }
     /// Handles a HelloReply from peer `number`. Returns true if the peer is new.

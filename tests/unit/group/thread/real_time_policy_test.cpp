@@ -7,7 +7,7 @@
 namespace quorate::io {
 namespace {
 
-TEST(RealTimePolicy, ResetOnForkAffectsOnlyNewThreads) {
+TEST(RealTimePolicy, ResetOnForkDoesNotHideThePolicy) {
     for (const int policy : {SCHED_OTHER, SCHED_FIFO, SCHED_RR}) {
         for (const int flag : {0, SCHED_RESET_ON_FORK}) {
             bool is_permitted = false;
@@ -17,9 +17,6 @@ TEST(RealTimePolicy, ResetOnForkAffectsOnlyNewThreads) {
                 if (!is_permitted) return;
                 EXPECT_EQ(scheduling_policy(), policy);
                 EXPECT_EQ(is_real_time(), policy != SCHED_OTHER);
-                bool is_inherited = false;
-                std::thread([&] { is_inherited = is_real_time(); }).join();
-                EXPECT_EQ(new_threads_are_real_time(), is_inherited);
             }).join();
             if (!is_permitted) GTEST_SKIP() << "needs permission for real-time policies";
         }
