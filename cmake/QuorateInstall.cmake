@@ -30,13 +30,13 @@ function(quorate_describe_libraries folder kind libdir prefix)
   endif()
   configure_package_config_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorateConfig.cmake.in ${folder}/quorateConfig.cmake
                                 INSTALL_DESTINATION ${libdir}/cmake/quorate)
-  # Source code stays compatible, so a project that asks for 0.1 accepts 0.2.
-  write_basic_package_version_file(${folder}/quorateConfigVersion.cmake COMPATIBILITY SameMajorVersion)
+  # Like the soname, the package is compatible only within one minor version.
+  write_basic_package_version_file(${folder}/quorateConfigVersion.cmake COMPATIBILITY SameMinorVersion)
   set(description "Raft-based coordination for real-time components")
   configure_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorate.pc.in ${folder}/quorate.pc @ONLY)
   set(description "Metrics, logging and remote inspection for Quorate groups")
   set(libraries ${observe_libraries})
-  set(needs quorate)
+  set(needs "quorate = ${PROJECT_VERSION}")
   configure_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorate.pc.in ${folder}/quorate-observe.pc @ONLY)
   set(description "Quorate's registry and lock API on a ZooKeeper ensemble")
   set(libraries ${ensemble_libraries})

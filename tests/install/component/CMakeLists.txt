@@ -1,6 +1,15 @@
 cmake_minimum_required(VERSION 3.22)
 project(component LANGUAGES CXX)
-find_package(quorate 0.1 REQUIRED)  # later versions must satisfy this
+find_package(quorate REQUIRED)
+# The package must satisfy a request for its own soname, but not for the previous one.
+set(this_package PATHS ${quorate_DIR} NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+set(own ${quorate_VERSION_MAJOR}.${quorate_VERSION_MINOR})
+math(EXPR previous "${quorate_VERSION_MINOR} - 1")
+find_package(quorate ${quorate_VERSION_MAJOR}.${previous} QUIET ${this_package})
+if(quorate_FOUND)
+  message(FATAL_ERROR "quorate ${own} claims to be compatible with the previous minor version")
+endif()
+find_package(quorate ${own} REQUIRED ${this_package})
 add_executable(component component.cpp)
 target_link_libraries(component PRIVATE quorate::quorate)
 add_executable(observed observed.cpp)
