@@ -153,18 +153,18 @@ public:
     /// - reply_lost: the command is committed, but this replica cannot produce the reply.
     /// - lost: either the machine has been removed, or the command was committed but the group was
     ///   reset before this replica applied it.
-    Request submit(std::string command, Completion done = {});
+    Request submit(std::string_view command, Completion done = {});
     template <ByteView Bytes>
     Request submit(const Bytes& command, Completion done = {}) {
-        return submit_view(detail::view_of(command), std::move(done));
+        return submit(detail::view_of(command), std::move(done));
     }
     /// Like submit(), for commands that only the leader may submit. A member that does not lead is
     /// refused with not_leader, where submit() would forward the command. A former leader's command
     /// is thus never applied after a command of its successor. retry() repeats it only in the same term.
-    Request submit_as_leader(std::string command, Completion done = {});
+    Request submit_as_leader(std::string_view command, Completion done = {});
     template <ByteView Bytes>
     Request submit_as_leader(const Bytes& command, Completion done = {}) {
-        return submit_view_as_leader(detail::view_of(command), std::move(done));
+        return submit_as_leader(detail::view_of(command), std::move(done));
     }
     /// Repeats a submit() that ended with unknown_outcome, like Group::retry(). The command is applied
     /// once, whether or not the first attempt was committed, and the request completes with its reply.
@@ -220,8 +220,6 @@ public:
 
 private:
     class Impl;
-    Request submit_view(std::string_view command, Completion done);
-    Request submit_view_as_leader(std::string_view command, Completion done);
     std::unique_ptr<Impl> impl_;
 };
 

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import pytest
-from members import CALM, PATIENCE, Program, free_beacon, run_python, until
+from members import CALM, PATIENCE, Program, free_beacon, until
 
 import quorate
 from quorate import riaps
@@ -533,17 +533,3 @@ def test_changed_group_parameters_are_the_default_timing(plant, monkeypatch):
     group = component.joinGroup("After", "A")
     assert {name: getattr(group, name) for name in Group.GROUP_PARAMETERS} == Group.GROUP_PARAMETERS
     assert group.core.spec().timing.heartbeat == 0.2 and component.joinGroup("Own", "A").heartbeat == 50
-
-
-def test_a_component_keeps_its_own_attribute_coord() -> None:
-    run_python("""
-        from quorate import riaps
-        riaps.configure(beacon="")
-        class WithProperty(riaps.Component):
-            coord = property(lambda self: (52, 4))
-        class WithAttribute(riaps.Component):
-            def __init__(self):
-                self.coord = (52, 4)
-                super().__init__()
-        assert WithProperty().coord == WithAttribute().coord == (52, 4)
-        """)

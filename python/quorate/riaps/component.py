@@ -7,7 +7,6 @@ import sys
 import uuid
 from abc import ABCMeta
 from collections.abc import Callable, Mapping
-from functools import cached_property
 from typing import Any
 
 import quorate
@@ -132,11 +131,7 @@ class Component(_Parent, GroupHandlers, metaclass=_Threaded):
     def __init__(self) -> None:
         self._riaps: _Runtime = _Runtime(self)
         self.logger = self._riaps.loop.logger
-
-    @cached_property  # unlike an assignment in __init__, it does not replace a component's own `coord`
-    def coord(self) -> Coordinator:
-        """The groups of this component."""
-        return Coordinator(self)
+        self.coord: Coordinator = Coordinator(self)
 
     def getName(self) -> str:
         return self._riaps.name

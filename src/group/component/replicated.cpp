@@ -100,21 +100,13 @@ Replicated::Replicated(Replicated&&) noexcept = default;
 Replicated& Replicated::operator=(Replicated&&) noexcept = default;
 Replicated::~Replicated() = default;
 
-Request Replicated::submit(std::string command, Completion done) {
-    return submit_view(command, std::move(done));
-}
-
-Request Replicated::submit_view(std::string_view command, Completion done) {
+Request Replicated::submit(std::string_view command, Completion done) {
     if (!impl_) return moved_replicated();
     return impl_->request(
         [&](Group::Impl& group) { return impl_->submit(group, command, false, std::move(done)); });
 }
 
-Request Replicated::submit_as_leader(std::string command, Completion done) {
-    return submit_view_as_leader(command, std::move(done));
-}
-
-Request Replicated::submit_view_as_leader(std::string_view command, Completion done) {
+Request Replicated::submit_as_leader(std::string_view command, Completion done) {
     if (!impl_) return moved_replicated();
     return impl_->request(
         [&](Group::Impl& group) { return impl_->submit(group, command, true, std::move(done)); });
