@@ -1,11 +1,7 @@
 #include "apps/run/group_host.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
-
-#include "apps/common/descriptor.h"
-#include "support/threaded_file.h"
 
 namespace quorate::apps {
 
@@ -37,15 +33,6 @@ bool GroupHost::set_property(const char* name, std::string value) {
 
 std::int64_t GroupHost::wall_clock_ms() {
     return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
-
-std::unique_ptr<support::AsyncFile> open_orders_file(const std::string& group,
-                                                     const std::string& data_dir) {
-    const std::string directory = support::state_directory(data_dir);
-    if (directory.empty()) return nullptr;
-    return std::make_unique<support::ThreadedFile<std::thread, Descriptor>>(
-        directory, standby::orders_file_name(group),
-        [](std::function<void()> body) { return std::thread(std::move(body)); });
 }
 
 bool pass_event(const Event& event, standby::SharedState& shared) {

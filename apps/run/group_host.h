@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "quorate/quorate.h"
@@ -27,11 +26,6 @@ private:
     const std::function<void(const std::string&)> warn_;
     Node found_;  ///< owns the data that find() last returned
 };
-
-/// Reads the file with the maintenance orders of `group`. Returns null if `data_dir` is empty and
-/// there is no state directory.
-std::unique_ptr<support::AsyncFile> open_orders_file(const std::string& group,
-                                                     const std::string& data_dir);
 
 /// Passes `event` to `shared`. Returns true if it is internal to `quorate run` and is not printed.
 bool pass_event(const Event& event, standby::SharedState& shared);

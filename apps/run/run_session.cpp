@@ -6,9 +6,12 @@
 
 #include <algorithm>
 #include <csignal>
+#include <thread>
 
+#include "apps/common/descriptor.h"
 #include "apps/run/children.h"
 #include "apps/run/monitor.h"
+#include "support/threaded_file.h"
 
 namespace quorate::apps {
 
@@ -44,7 +47,9 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 
 std::optional<Error> RunSession::join() {
     if (auto problem = groups_.join_all()) return problem;
-    orders_file_ = open_orders_file(plan_.group, session().options().member.data_dir);
+    orders_file_ = support::ThreadedFile<std::thread, Descriptor>::load(
+        session().options().member.data_dir, standby::orders_file_name(plan_.group),
+        [](std::function<void()> body) { return std::thread(std::move(body)); });
     host_.emplace(session().group(), [this](const std::string& text) { output_.complain(text); });
     succession_.emplace(shared_.emplace(*host_, session().group().spec(), orders_file_.get()));
     return std::nullopt;

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/random.h"
+#include "base/text.h"
 #include "codec/snapshot_image.h"
 #include "consensus/machine_status.h"
 #include "quorate/data_directory.h"
@@ -79,12 +80,6 @@ Result<std::uint64_t> seed_for_ids(const std::string& path) {
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
     return unusable_directory(path, "getrandom() failed, so recovery cannot generate new ids");
-}
-
-bool is_group_name(const std::string& group) {
-    const std::size_t dot = group.find('.');
-    return dot != group.npos && !find_problem_in_name(group.substr(0, dot)) &&
-           !find_problem_in_name(group.substr(dot + 1));
 }
 
 /// Returns an error if a restore into `folder` would displace a member's files. The marker of a
@@ -229,7 +224,7 @@ Result<std::string> undo_repair(const std::string& path) {
 
 Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
                                 const std::string& group) {
-    if (!group.empty() && !is_group_name(group)) {
+    if (!group.empty() && !base::is_group_name(group)) {
         return Error{ErrorCode::bad_argument,
                      "invalid group name \"" + support::excerpt(group) +
                          "\": expected TYPE.INSTANCE, each of 1 to 64 letters, digits, '_' or '-'"};

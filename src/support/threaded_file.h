@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,6 +38,13 @@ class ThreadedFile final : public AsyncFile {
 public:
     /// Starts a thread, or throws std::system_error.
     using Start = Thread (*)(std::function<void()>);
+
+    /// Returns the file `name` in state_directory(data_dir), or null if there is no such directory.
+    static std::unique_ptr<AsyncFile> load(const std::string& data_dir, const std::string& name,
+                                           Start start) {
+        const std::string directory = state_directory(data_dir);
+        return directory.empty() ? nullptr : std::make_unique<ThreadedFile>(directory, name, start);
+    }
 
     /// Blocks while it reads the file, and its namesake in $STATE_DIRECTORY (former_content()).
     ThreadedFile(const std::string& directory, const std::string& name, Start start)

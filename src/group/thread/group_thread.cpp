@@ -71,15 +71,6 @@ net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     return options;
 }
 
-/// Returns null if the member has no directory, or cannot have a program.
-std::shared_ptr<support::AsyncFile> open_orders_file(const LoopOptions& options) {
-    const std::string directory = support::state_directory(options.member.data_dir);
-    if (directory.empty() || options.member.role != Role::member) return nullptr;
-    return std::make_shared<support::ThreadedFile<io::Thread, io::Descriptor>>(
-        directory, standby::orders_file_name(options.group),
-        [](std::function<void()> body) { return io::Thread(io::Stack::small, std::move(body)); });
-}
-
 bool asks_to_leave(const std::vector<io::Command>& commands) {
     return std::any_of(commands.begin(), commands.end(), [](const io::Command& command) {
         return std::holds_alternative<io::LeaveGroup>(command);
@@ -120,7 +111,13 @@ public:
             data = std::move(*found);
         }
         disk_ = std::move(data.disk);
-        options.orders_file = open_orders_file(options);
+        if (options.member.role == Role::member) {  // no other role can have a program
+            options.orders_file = support::ThreadedFile<io::Thread, io::Descriptor>::load(
+                options.member.data_dir, standby::orders_file_name(options.group),
+                [](std::function<void()> body) {
+                    return io::Thread(io::Stack::small, std::move(body));
+                });
+        }
         loop_ = std::make_unique<GroupLoop>(std::move(options), clock_, *transport_, mailbox_,
                                             actions_, disk_.get(), std::move(data.stored));
         // So that queries answer from the start.
