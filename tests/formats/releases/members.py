@@ -171,6 +171,8 @@ def probe(group: Group, sample: Json) -> Json:
     for poll in sample["pending_actions"]:
         first("cancel", poll=poll)
         found["cancelled"][poll] = until("a cancellation", lambda: first("events")["cancelled"].get(poll))
+    if len(group.members) == 1:  # a growth that level 1 refused must not be pending, which gives would_block
+        expect_equal("resize", first.attempt("resize", size=3).get("error"), "bad_argument")
     first("remove", path="/container/child")
     until("the empty container to go", lambda: "/container" not in first("nodes"))
     for path in sorted(sample["contents"]["nodes"].keys() - {"/container", "/container/child"}):

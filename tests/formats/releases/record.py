@@ -39,7 +39,7 @@ class Recording(Group):
     def __init__(self, folder: Path, host: str, release: Programs) -> None:
         super().__init__(folder)
         self.host, self.release = host, release
-        self.sample: Json = {"machines": {}, "open_polls": {}, "pending_actions": [], "refusals": []}
+        self.sample: Json = {"machines": {}, "open_polls": {}, "pending_actions": []}
 
     def plan(self, count: int, last: Json = None, **options: Json) -> list[Json]:
         """Sets and returns the options of `count` members. The last one also gets `last`."""
@@ -62,7 +62,6 @@ class Recording(Group):
         if "error" not in done:
             return done
         assert done["error"] in ("refused", "too_large", "bad_argument"), done
-        self.sample["refusals"].append([command, done["error"], done["why"]])
         return None
 
     def write_basics(self, member: Member) -> None:
@@ -99,7 +98,6 @@ class Recording(Group):
         for name, version in [("plain" + tag, 0)] * (level >= 4) + [("versioned" + tag, 2)] * (level >= 5):
             # The long command causes a checkpoint.
             if member.attempt("submit", machine=name, version=version, data="first", padding=5000).get("error"):
-                self.sample["refusals"].append(["submit", name])
                 continue
             for replica in self.holders():
                 if replica.process.args[0] == self.release.member:
@@ -126,8 +124,7 @@ class Recording(Group):
                 return response
             return b""
 
-        if (code := struct.unpack_from(">iqi", until("a response to SetStat", send))[2]) != 0:
-            self.sample["refusals"].append(["set_stat", code])
+        until("a response to SetStat", send)  # level 1 refuses it
 
     def write_polls(self, member: Member) -> None:
         """Leaves a closed poll, open polls that lack one vote, and an agreed action."""
