@@ -36,9 +36,10 @@ void Leadership::check_invariants() const {
         "Leadership: the published lease ends no later than Raft's");
     QUORATE_CHECK(reported_.held || shown_until_ <= context_.time.elapsed,
                   "Leadership: the component was notified of a running lease");
-    QUORATE_CHECK(!reported_.held || (context_.joined && reported_.term == group_.term() &&
-                                      !context_.options.member.tie_breaker),
-                  "Leadership: the holder has joined, is no tie-breaker, and knows its term");
+    QUORATE_CHECK(
+        !reported_.held || (context_.life.is_joined() && reported_.term == group_.term() &&
+                            !context_.options.member.tie_breaker),
+        "Leadership: the holder has joined, is no tie-breaker, and knows its term");
 }
 
 // ---- membership ----
@@ -76,7 +77,7 @@ void Admission::check_invariants() const {
 }
 
 void Leaving::check_invariants() const {
-    QUORATE_CHECK(under_way_.has_value() == context_.leaving,
+    QUORATE_CHECK(under_way_.has_value() == context_.life.is_leaving(),
                   "Leaving: a leaving member has a deadline");
     QUORATE_CHECK(!under_way_ || under_way_->hand_on_deadline == never ||
                       (under_way_->told_at.monotonic != never && !under_way_->gives_up_vote),
@@ -87,7 +88,7 @@ void Pair::check_invariants() const {
     QUORATE_CHECK((context_.options.spec.pair && group_.raft) ||
                       (!pending_ && configured_at_ == never && context_.silent_peer.empty()),
                   "Pair: there is no state outside the incarnation of a pair");
-    QUORATE_CHECK(!pending_ || context_.admitted || pending_->has_continued,
+    QUORATE_CHECK(!pending_ || context_.life.is_admitted() || pending_->has_continued,
                   "Pair: only an admitted member waits to continue alone");
 }
 
@@ -98,7 +99,7 @@ void QuorumWatch::check_invariants() const {
                   "QuorumWatch: led_since() is set exactly on the leader");
     QUORATE_CHECK(!seen_.has_quorum || !context_.has_waited_long,
                   "QuorumWatch: a quorum ends the wait");
-    if (!group_.raft || !context_.joined) return;
+    if (!group_.raft || !context_.life.is_joined()) return;
     QUORATE_CHECK(reported_quorum_lost_ == !has_usable_quorum(),
                   "QuorumWatch: the last quorum event is current");
     QUORATE_CHECK(!group_.leader() || (seen_.reported_leader == group_.leader() &&
@@ -223,9 +224,14 @@ void GroupLoop::check_invariants() const {
     const bool is_inside = loop.inside_.has_value();
     QUORATE_CHECK(is_inside == (group.raft != nullptr) && is_inside == (group.machine != nullptr),
                   "GroupLoop: the parts of an incarnation exist together");
-    QUORATE_CHECK(!is_inside || !(loop.finished_ || loop.is_copy_ || context.is_leaderless()),
-                  "GroupLoop: a stopped, copied or leaderless member is in no incarnation");
-    QUORATE_CHECK(context.joined == group.has(context.self),
+    const Phase phase = context.life.phase();
+    const bool needs_incarnation = phase == Phase::catching_up || phase == Phase::evicted ||
+                                   (context.life.is_joined() && !context.is_leaderless());
+    QUORATE_CHECK(is_inside == needs_incarnation || phase == Phase::detaching,
+                  "GroupLoop: the phase shows whether the member is in an incarnation");
+    QUORATE_CHECK(!is_inside || !(context.life.is_copy() || context.is_leaderless()),
+                  "GroupLoop: a copied or leaderless member is in no incarnation");
+    QUORATE_CHECK(context.life.is_joined() == group.has(context.self),
                   "GroupLoop: a member has joined exactly if its roster lists it");
     QUORATE_CHECK(!loop.staged_ || !loop.backlog_.empty(),
                   "GroupLoop: an unfinished copy belongs to a postponed command");

@@ -14,6 +14,7 @@
 #include "group/core/audit_log.h"
 #include "group/core/copy_budget.h"
 #include "group/core/event_outbox.h"
+#include "group/core/lifecycle.h"
 #include "group/core/measurements.h"
 #include "group/core/options.h"
 #include "group/core/wall_clock.h"
@@ -53,9 +54,7 @@ struct Context {
     /// the current start. Has no tokens if this member is volatile.
     base::Lineage lineage;
     base::Start start() const { return {run, lineage.latest().token}; }
-    /// True once the group has accepted this process: the roster (the agreed member list) has
-    /// contained this member's current id together with the run number and token of start().
-    bool admitted = false;
+    Lifecycle life;
     /// Returns the base from which this process numbers its requests and its Sync queries. Each run
     /// has a different base, so a restarted member never reuses a number.
     std::uint64_t numbers_before_run() const { return run << 40; }
@@ -64,13 +63,6 @@ struct Context {
     /// same. 0 if this process has not recovered from a data directory.
     std::uint32_t configured_size = 0;
     Moment time{};
-    bool joined = false;  ///< True if this member is in the roster and has posted the Joined event.
-    bool was_joined = false;  ///< True if this member has ever posted the Joined event.
-    bool leaving = false;     ///< True once the component has requested to leave the group.
-    /// True if this member may join an incarnation but must not take part in founding one. Set by
-    /// MemberOptions::join_only. Also set if `quorate repair` or auto_repair discards this member's
-    /// data. The member must then get the group's data from an existing incarnation.
-    bool only_joins = false;
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
     /// In that case options.spec.max_voters is 7, for compatibility with older members
     /// (base::exchanged_max_voters()). This flag distinguishes the default from an explicit 7.
@@ -130,7 +122,7 @@ struct Context {
     /// id dead, because they then drop its frames.
     void take_another_id() {
         self = random.id<MemberId>();
-        admitted = false;
+        life.on_new_id();
         status_changed();
     }
 

@@ -42,7 +42,6 @@ struct GroupState {
     std::unique_ptr<consensus::StateMachine> machine;
     /// The members of a leaderless group: this member first, then the others in order of discovery.
     std::vector<MemberRecord> members_met;
-    bool was_inside = false;  ///< True if this member has ever been in an incarnation.
     /// The registry that this member saved when it abandoned its incarnation, or nullopt if it
     /// saved none. It is discarded once the next incarnation commits an entry.
     std::optional<CarriedState> inheritance;
@@ -55,7 +54,6 @@ struct GroupState {
                std::unique_ptr<consensus::StateMachine> its_machine) {
         raft = std::move(its_raft);
         machine = std::move(its_machine);
-        was_inside = true;
     }
     void leave() {
         raft.reset();

@@ -7,7 +7,7 @@
 namespace quorate::group {
 
 bool ComponentData::needs_takeover() const {
-    return group_.leads() && context_.joined && taken_over_ != term() &&
+    return group_.leads() && context_.life.is_joined() && taken_over_ != term() &&
            group_.raft->is_up_to_date();
 }
 

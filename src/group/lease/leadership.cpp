@@ -56,10 +56,10 @@ void Leadership::update_raft() const {
     if (!group_.raft) return;
     // A leaving member reports priority 0, so that its successor does not transfer leadership back.
     // A leaving leader keeps its priority until the transfer has begun.
-    const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
+    const bool goes = context_.life.is_leaving() && (!group_.leads() || group_.raft->handing_on());
     const std::uint8_t priority = program_ ? program_->priority : context_.options.member.priority;
     group_.raft->set_wish(goes ? 0 : priority, declines());
-    group_.raft->set_stopping(context_.leaving && context_.options.spec.pair);
+    group_.raft->set_stopping(context_.life.is_leaving() && context_.options.spec.pair);
     group_.raft->keep_lease_until(program_ && program_->is_active ? base::never : kept_until_);
 }
 
@@ -72,7 +72,7 @@ Nanos Leadership::offered_until() const {
     const Raft& raft = *group_.raft;
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.
-    if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
+    if (!context_.life.is_joined() || !raft.is_up_to_date()) return base::long_ago;
     // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
     // stop renewing the lease when a transfer is pending or about to begin. With waits_for_resign,
     // a running lease is renewed, which postpones a transfer to a preferred member until resign().
@@ -80,7 +80,7 @@ Nanos Leadership::offered_until() const {
     const MemberOptions& member = context_.options.member;
     const bool postpones = (member.waits_for_resign && is_kept() && reported_.held) ||
                            (program_ && program_->is_active);
-    const bool yields = member.keeps_lease && (context_.leaving || raft.handing_on() ||
+    const bool yields = member.keeps_lease && (context_.life.is_leaving() || raft.handing_on() ||
                                                (!postpones && raft.preferred(context_.time)));
     return yields ? base::long_ago : raft.lease_until();
 }

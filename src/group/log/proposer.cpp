@@ -51,7 +51,8 @@ void Proposer::left() {
 }
 
 std::optional<Error> Proposer::check_can_commit() const {
-    if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
+    if (!group_.raft || !context_.life.is_joined())
+        return Error{ErrorCode::no_quorum, not_in_the_group};
     // If this member knows a leader, it only needs to hear a quorum of voters. Even if the leader
     // seems unreachable, the request may get through. If this member knows no leader, also report
     // no_quorum when the other voters follow a leader that it cannot reach.
@@ -64,7 +65,7 @@ std::optional<Error> Proposer::check_can_commit() const {
     // A restarted durable member must not propose until its Join entry commits. Until then, a
     // process on a copy of the data directory could have the same run number, and so generate the
     // same request numbers. A leaving member is exempt, because it never sends a Join.
-    if (context_.run > 0 && !context_.admitted && !context_.leaving) {
+    if (context_.run > 0 && !context_.life.is_admitted() && !context_.life.is_leaving()) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
     }
@@ -158,7 +159,8 @@ RequestId Proposer::settled_below(RequestId serial) {
 /// never return. It also fails if the group is reset, because the same path may name a different
 /// node in the next incarnation.
 bool Proposer::has_to_wait() const {
-    if (!group_.raft || !context_.joined) return !context_.was_joined && !context_.leaving;
+    if (!group_.raft || !context_.life.is_joined())
+        return !context_.life.was_joined() && !context_.life.is_leaving();
     if (const auto why = check_can_commit()) return why->code == ErrorCode::no_leader;
     if (group_.leads()) return !inside_.appender->is_open();
     return inside_.refused_in == group_.term() && context_.now() < inside_.refused_until;

@@ -67,7 +67,7 @@ struct GroupLoop::Impl::Commands {
     Context& context = loop.context_;
 
     void operator()(io::SendToGroup& command) const {
-        if (!context.joined) {
+        if (!context.life.is_joined()) {
             context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
             return;
         }
@@ -125,7 +125,7 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::Answer& command) const { loop.questions_.answer(command); }
 
     void operator()(io::Publish& command) const {
-        if (!context.joined) {
+        if (!context.life.is_joined()) {
             context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
             return;
         }
@@ -209,7 +209,7 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::AskForTiming& command) const {
         // If the group's protocol level is too low for a change of timing, fail the request here. A
         // leader of an older version could not decode it and would not reply.
-        const auto refusal = context.joined
+        const auto refusal = context.life.is_joined()
                                  ? consensus::find_refusal_of_retiming(loop.group_.machine->level())
                                  : std::nullopt;
         if (refusal) return context.failed(command.request, *refusal);
@@ -291,7 +291,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::LeaveGroup& command) const {
-        if (context.leaving) {
+        if (context.life.is_leaving()) {
             context.done(command.request);
             return;
         }
@@ -325,8 +325,8 @@ void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     armed_actions_.record_dispatches();
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (std::size_t next = 0; next < commands.size();) {
-        const bool may_send_run = next + 1 < commands.size() && came_in_ && !finished_ &&
-                                  !context_.leaving && backlog_.empty() &&
+        const bool may_send_run = next + 1 < commands.size() && came_in_ && !finished() &&
+                                  !context_.life.is_leaving() && backlog_.empty() &&
                                   early_requests_.empty() && !context_.copy_budget.is_spent();
         if (const std::size_t sent =
                 may_send_run ? proposer_.send_run(commands.subspan(next)) : 0) {
@@ -345,7 +345,7 @@ void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
 /// Handles `command`, or returns false if the copy budget is spent. The caller must then retry
 /// `command` before any other.
 bool GroupLoop::Impl::try_command(io::Command& command) {
-    if (!finished_ && !context_.leaving) {
+    if (!finished() && !context_.life.is_leaving()) {
         // Propose the queued requests first. If a later request overtook them, the state machine
         // would treat their numbers as already settled.
         if (!early_requests_.empty()) go_on_with_requests();
@@ -394,7 +394,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     }
     if (wants_result(command)) context_.outbox.expect_result(request_of(command));
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
-    if (finished_ || (context_.leaving && !leaves)) {
+    if (finished() || (context_.life.is_leaving() && !leaves)) {
         context_.failed(request_of(command), ErrorCode::left,
                         "this member has left or is leaving the group");
         return;
@@ -446,7 +446,8 @@ bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_) return false;
     // If this member has joined and is leaving for good, its requests may still wait, so that they
     // get into the log before its Leave entry.
-    if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
+    if (context_.life.is_leaving() && (!context_.life.is_joined() || leaving_.stays_member()))
+        return false;
     // Without a quorum the wait could be endless, because the other members may stay down.
     if (inside_) return watch_.has_quorum();
     // Outside an incarnation, expect to join if this member has just started (`hold_off_`), or if
@@ -463,8 +464,9 @@ bool GroupLoop::Impl::is_joining_first_group() const {
 /// time (the median of the voters' wall clocks).
 bool GroupLoop::Impl::must_queue(const io::Command& command) const {
     const auto* action = std::get_if<io::RequestAction>(&command);
-    return is_joining_first_group() || (action != nullptr && group_.leader() && !context_.leaving &&
-                                        action_clocks_.must_wait(*action));
+    return is_joining_first_group() ||
+           (action != nullptr && group_.leader() && !context_.life.is_leaving() &&
+            action_clocks_.must_wait(*action));
 }
 
 /// Handles the queued requests in order. A request leaves the queue when its deadline passes or

@@ -45,7 +45,7 @@ struct GroupLoop::Impl::Effects {
             loop.report_joined();
             return;
         }
-        if (context.joined) {
+        if (context.life.is_joined()) {
             context.outbox.post(MemberJoined{member.id, member.name, member.role});
         }
         loop.messages_.admit_waiting();
@@ -65,14 +65,14 @@ struct GroupLoop::Impl::Effects {
         loop.failure_detector_.forget(member.id);
         if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
-            context.joined = false;
-            if (context.leaving) return;
+            context.life.apply(LifeEvent::exit_roster);
+            if (context.life.is_leaving()) return;
             context.log_info("evicted from the group");
             context.outbox.post(Evicted{loop.group_.incarnation()});
             return;
         }
         loop.messages_.on_member_left(effect);
-        if (context.joined) {
+        if (context.life.is_joined()) {
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
         // Close the link to the departed member. The transport still sends the frames that are
@@ -214,7 +214,7 @@ struct GroupLoop::Impl::Effects {
     void operator()(const consensus::RosterChanged& effect) const {
         context.status_changed();
         const MemberRecord& member = effect.member;
-        if (context.joined) {
+        if (context.life.is_joined()) {
             context.outbox.post(MemberChanged{member.id, member.name, member.properties});
         }
     }
@@ -241,7 +241,7 @@ void GroupLoop::Impl::take_effect(consensus::Effect& effect) {
 /// restriction. A witness never delivers them.
 bool GroupLoop::Impl::delivers_messages() const {
     const MemberOptions& member = context_.options.member;
-    return (context_.joined || member.replay_from) && member.role != Role::witness;
+    return (context_.life.is_joined() || member.replay_from) && member.role != Role::witness;
 }
 
 void GroupLoop::Impl::take_run(consensus::OrderedRun& run) {
@@ -284,7 +284,6 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     // There is nothing to install if this member has just entered the incarnation with this
     // snapshot.
     if (restored.applied() == machine.applied()) return;
-    const bool was_in = context_.joined;
     poll_recorder_.will_restore(restored);
     // Report the poll results and missed actions that the skipped entries would have produced.
     for (const auto& missed : restored.results_since(machine.applied())) {
@@ -324,13 +323,13 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
         "the request's outcome is unknown: this member fell behind and caught up from a snapshot");
     context_.membership_changed();
     context_.log_info("installed a snapshot at index " + std::to_string(snapshot.index));
-    if (!group_.has(context_.self)) {
-        context_.joined = false;
-        if (was_in) context_.outbox.post(Evicted{group_.incarnation()});
-    } else if (was_in) {
+    if (!context_.life.is_joined()) {
+        if (group_.has(context_.self)) report_joined();
+    } else if (group_.has(context_.self)) {
         context_.outbox.post(StateRestored{snapshot.index, publisher_.status().members});
     } else {
-        report_joined();
+        context_.life.apply(LifeEvent::exit_roster);
+        context_.outbox.post(Evicted{group_.incarnation()});
     }
     poll_recorder_.restored();
     own_votes.ask_for_missed(already_asked);

@@ -241,7 +241,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     }
     const Peer* peer = discovery_.answered(from, reply);
     if (peer == nullptr || !withstands_objection(from, reply)) return;
-    if (auto_repair_.is_waiting() && peer->same_but_size && !context_.leaving) {
+    if (context_.life.phase() == Phase::repairing && peer->same_but_size) {
         if (!reply.standing.leader_endpoint.empty())
             peers_.add_target(reply.standing.leader_endpoint, now());
         if (auto_repair_.is_ended_by(reply, discovery_.asked_at(reply)))
@@ -340,7 +340,7 @@ void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloRepl
 void GroupLoop::Impl::take_join_request(const wire::Header& from,
                                         const wire::JoinRequest& request) {
     discovery_.introduce(from, request.self);
-    if (context_.leaving) return;
+    if (context_.life.is_leaving()) return;
     if (inside_) {
         if (group_.leads()) inside_->driver.shorten_catch_up(from.sender);
         return inside_->admission.asked(from, request);
@@ -376,7 +376,7 @@ void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
 
 void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& message) {
     if (!inside_) {
-        if (context_.leaving) return;
+        if (context_.life.is_leaving()) return;
         // The sender's incarnation has admitted this member, which needs a snapshot to enter it.
         const auto* append = std::get_if<raft::Append>(&message);
         const auto* install = std::get_if<raft::InstallSnapshot>(&message);
@@ -424,7 +424,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
 ///   must then resend those entries.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
-    return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&
+    return sender_.weigh_against_bulk(follower, append) && !context_.life.is_leaving() &&
            group_.raft->bytes_in_flight(follower) <= short_pipeline;
 }
 
@@ -443,7 +443,8 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
             continue;
         diagnostics_.sent(outgoing.to, outgoing.message);
         // A leaving leader has usually drained its messages already.
-        if (!(context_.leaving && drain_.is_complete()) && hand_over_.hold(outgoing)) continue;
+        if (!(context_.life.is_leaving() && drain_.is_complete()) && hand_over_.hold(outgoing))
+            continue;
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
             overtakes_bulk(outgoing.to, *append)) {

@@ -133,7 +133,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     context_.lineage.run = stored.run;
     if (context_.options.level >= consensus::level_of_start_tokens)
         context_.lineage.tokens = stored.tokens;
-    context_.only_joins = stored.only_joins || context_.options.member.join_only;
+    if (stored.only_joins || context_.options.member.join_only) context_.life.forbid_founding();
     GroupSpec& spec = context_.options.spec;
     context_.all_vote = spec.max_voters == GroupSpec::max_size;
     spec.max_voters = base::exchanged_max_voters(spec);
@@ -153,8 +153,8 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
 
 void GroupLoop::Impl::turn(io::Inputs& inputs) {
     read_clock();
-    if (!started_) {
-        started_ = true;
+    if (context_.life.phase() == Phase::created) {
+        context_.life.apply(LifeEvent::start);
         context_.outbox.post(Started{context_.self, context_.options.name, transport_.endpoint()});
         access_.warn_if_token_is_weak();
         if (!context_.is_leaderless()) {
@@ -168,14 +168,14 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         stored_.reset();
         // Joining a leaderless group needs no peer. Join it before handling any request, so that a
         // message sent right after join_group() does not fail.
-        if (context_.is_leaderless() && !finished_) look_for_group();
-        if (finished_) {
+        if (context_.is_leaderless() && !finished()) look_for_group();
+        if (finished()) {
             take_commands(inputs.commands);
             inputs.commands.clear();
             context_.outbox.post(Left{});
         }
     }
-    if (finished_) {
+    if (finished()) {
         // This member has stopped, but its Left event may still be waiting for mailbox space. Fail
         // any new requests, and keep flushing the outbox.
         take_commands(inputs.commands);
@@ -202,18 +202,18 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         }
     }
     for (const io::TransportEvent& event : inputs.arrived) {
-        if (finished_) break;
+        if (finished()) break;
         // Read the clock for each event. After a pause in mid-iteration, a stale reading would make
         // expired lease grants appear valid.
         read_clock();
         take(event);
     }
     for (const io::FrameArrived& held : restart_guard_.on_turn()) {
-        if (!finished_) take_frame(held);
+        if (!finished()) take_frame(held);
     }
-    if (!finished_) mirrors_.on_turn();
-    if (inside_ && !finished_) inside_->replica_reporter.on_turn(mailbox_.replicas());
-    if (interrupted && !finished_) {
+    if (!finished()) mirrors_.on_turn();
+    if (inside_ && !finished()) inside_->replica_reporter.on_turn(mailbox_.replicas());
+    if (interrupted && !finished()) {
         // The previous iteration ran out of copy budget. Handle the requests that it postponed
         // before any new ones.
         go_on_with_requests();
@@ -226,8 +226,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     }
     messages_.flush();
     read_clock();
-    if (!finished_) settle();
-    if (finished_) {
+    if (!finished()) settle();
+    if (finished()) {
         take_commands({});             // Fails the requests in the backlog.
         context_.outbox.post(Left{});  // Posted last, after the responses to all requests.
     }
@@ -265,7 +265,7 @@ void GroupLoop::Impl::settle() {
     if (inside_ && group_.raft->commit_index() > CarriedState::index) group_.inheritance.reset();
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
-    if (finished_) return;
+    if (finished()) return;
     if (const auto order = hand_over_.take_due())
         sender_.send_to(order->to, timekeeper_.frame_for(*order));
     pair_.on_turn(disk_.is_full());
@@ -275,9 +275,9 @@ void GroupLoop::Impl::settle() {
         if (context_.seat_check_due()) inside_->admission.on_heartbeat();
     }
     failure_detector_.on_turn();
-    if (!inside_ && !context_.leaving && !auto_repair_.is_waiting()) look_for_group();
-    if (context_.leaving) continue_leaving();
-    if (finished_) return;
+    if (context_.life.phase() == Phase::seeking) look_for_group();
+    if (context_.life.is_leaving()) continue_leaving();
+    if (finished()) return;
     if (inside_) {
         const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
         inside_->replica_reporter.on_turn(replicas);
@@ -299,8 +299,8 @@ void GroupLoop::Impl::settle() {
     if (inside_ && !disk_.is_full()) inside_->driver.process_output();
     // An applied entry may have proven that this member's data directory is a copy. Stop using the
     // directory before a lease is published.
-    if (is_copy_ && inside_) retire_copied_directory({});
-    if (finished_) return;
+    if (context_.life.is_copy() && inside_) retire_copied_directory({});
+    if (finished()) return;
     notice_leader();
     diagnostics_.on_raft_step();
     diagnostics_.publish_elections();
@@ -334,7 +334,7 @@ void GroupLoop::Impl::check_component_data() {
 
 std::string GroupLoop::Impl::what_it_waits_for() {
     std::string text = waiting_for(context_, group_, peers_, watch_, joining_, missing_);
-    return text.empty() && !context_.leaving ? leadership_.data().obstacle() : text;
+    return text.empty() && !context_.life.is_leaving() ? leadership_.data().obstacle() : text;
 }
 
 void GroupLoop::Impl::notice_leader() {
@@ -357,7 +357,7 @@ void GroupLoop::Impl::notice_leader() {
         }
         // Request admission from the new leader at once, because a restarted member cannot propose
         // the component's requests until it is admitted.
-        if (!context_.admitted) context_.wake_at(now());
+        if (!context_.life.is_admitted()) context_.wake_at(now());
     }
 }
 
@@ -370,7 +370,6 @@ void GroupLoop::Impl::on_other_timing() {
 
 void GroupLoop::Impl::look_for_group() {
     if (context_.is_leaderless()) {
-        if (context_.joined) return;
         leaderless_.open();
         report_joined();
         return;
@@ -448,13 +447,13 @@ void GroupLoop::Impl::on_heartbeat() {
     }
     if (!inside_) store_data_holders();
     if (is_overruled()) give_way_to(group_.leader());
-    if (finished_) return;
+    if (finished()) return;
     peers_.recount_peers();
     if (context_.is_leaderless()) leaderless_.on_heartbeat();
     if (inside_ && group_.machine->level() > context_.options.level) {
         return refuse(outdated_level_message(context_.options.group));
     }
-    if (inside_ && !context_.leaving) rejoin_if_needed();
+    if (inside_ && !context_.life.is_leaving()) rejoin_if_needed();
     messages_.on_heartbeat();
     questions_.on_heartbeat();
     properties_.on_heartbeat();
@@ -468,7 +467,7 @@ void GroupLoop::Impl::on_heartbeat() {
     const bool is_alone =
         inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
                 : group_.members_met.size() <= 1;
-    if (is_alone && !context_.leaving) {
+    if (is_alone && !context_.life.is_leaving()) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
     links_.on_heartbeat();
@@ -496,10 +495,10 @@ void GroupLoop::Impl::rejoin_if_needed() {
         // Send a Hello first. It carries the random tokens of this data directory's starts, from
         // which the leader can tell whether the directory is a copy. The leader needs them before
         // it handles a restarted member's JoinRequest.
-        if (context_.run > 0 && !context_.admitted && group_.leader())
+        if (context_.run > 0 && !context_.life.is_admitted() && group_.leader())
             discovery_.verify(sender_.endpoint_of(group_.leader()));
         joining_.ask_again();
-        if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
+        if (context_.run == 0 || context_.life.is_admitted() || watch_.is_led()) return;
         // This restarted member hears no leader. Peers may be dropping its frames because they
         // consider its data directory a copy. To find out, send a Hello to every roster member: a
         // HelloReply carries any such objection.
@@ -512,7 +511,7 @@ void GroupLoop::Impl::rejoin_if_needed() {
 }
 
 Nanos GroupLoop::Impl::find_next_deadline() const {
-    if (finished_) {
+    if (finished()) {
         return context_.outbox.empty() ? base::never : now() + context_.timing().heartbeat;
     }
     if (context_.copy_budget.is_spent()) return now();

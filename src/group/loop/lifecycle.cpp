@@ -156,6 +156,7 @@ void GroupLoop::Impl::replay(ReplayedLog again) {
 
 void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
                             std::unique_ptr<consensus::StateMachine> machine) {
+    context_.life.apply(LifeEvent::enter);
     group_.enter(std::move(raft), std::move(machine));
     group_clock_.enter(group_.incarnation(), context_.time);
     sizes_.entered();
@@ -210,18 +211,17 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
     if (sender_.has_started_since(member)) return;
     if (member.id == context_.self && context_.run > 0 &&
         context_.lineage.excludes(member.start())) {
-        is_copy_ = true;
+        context_.life.mark_as_copy();
     } else if (member.id == context_.self && member.run >= context_.run) {
-        context_.admitted = true;
+        context_.life.admit();
         context_.set_join_problem({});
-        joining_.admitted();
     }
     notice_start(member.id, member.start());
     if (member.id != context_.self) discovery_.meet(member);
 }
 
 void GroupLoop::Impl::report_joined() {
-    context_.joined = context_.was_joined = true;
+    context_.life.apply(LifeEvent::join);
     context_.set_join_problem({});
     sizes_.joined();
     if (group_.raft) timings_.extend_startup_wait();
@@ -257,7 +257,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // Send Farewell, so that peers need not wait for the old id to time out. Send none while the
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
-        if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept() || is_copy_)
+        if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept() ||
+            context_.life.is_copy())
             continue;
         sender_.send_to(id, farewell_to(id, survives));
     }
@@ -286,13 +287,13 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // Having no application data proves that no write was acknowledged, except on:
     // - a witness, which acknowledges writes without storing their data;
     // - a clone, whose original may have acknowledged writes under the same id.
-    const bool had_no_data =
-        watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
+    const bool had_no_data = watch_.is_empty() && !context_.life.is_copy() &&
+                             context_.options.member.role == Role::member;
     const MemberId former = context_.self;
     // An unapplied RaiseEpoch may be committed, and inherit() applies it. If the next
     // incarnation had the same epoch, its change numbers could be below the inherited ones.
     hold_off_.heard_of(group_.latest_epoch());
-    leave_incarnation();
+    leave_incarnation(LifeEvent::abandon);
     group_.shows_last_registry = survives;
     reset_identity();
     if (had_no_data) context_.self = derive_id(context_.self, former);
@@ -310,7 +311,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 }
 
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
-void GroupLoop::Impl::leave_incarnation() {
+void GroupLoop::Impl::leave_incarnation(LifeEvent event) {
     // The next epoch may be greater by only 1, so allow for the change numbers of a long log.
     const raft::Index last = group_.raft ? group_.raft->log().last_index() : 0;
     hold_off_.heard_of(
@@ -321,7 +322,7 @@ void GroupLoop::Impl::leave_incarnation() {
     if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
     inside_.reset();
     group_.leave();
-    context_.joined = false;
+    context_.life.apply(event);
     proposer_.left();
     watch_.left();
     client_proxy_.reset();
@@ -331,7 +332,6 @@ void GroupLoop::Impl::leave_incarnation() {
 /// FailureDetector.
 void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
-    is_copy_ = false;
     links_.reset();
     messages_.reset();
     failure_detector_.forget_all();
@@ -373,7 +373,7 @@ void GroupLoop::Impl::continue_leaving() {
 }
 
 void GroupLoop::Impl::finish() {
-    if (finished_) return;
+    if (finished()) return;
     withdraw_leases();
     mirrors_.stop();
     send_farewell();
@@ -398,9 +398,8 @@ void GroupLoop::Impl::finish() {
         inside_->driver.persist_applied();
         if (disk_.is_usable()) inside_->ages.store_age();
     }
-    leave_incarnation();
+    leave_incarnation(LifeEvent::stop);
     group_.members_met.clear();
-    finished_ = true;
     context_.status_changed();
     if (program_) {
         // The process may go on serving these metrics.
@@ -420,7 +419,7 @@ void GroupLoop::Impl::send_farewell() {
     if (context_.is_leaderless()) {
         return leaderless_.send_farewell([this](MemberId id) { return farewell_to(id, false); });
     }
-    if (!inside_ || leadership_.is_kept() || is_copy_) return;
+    if (!inside_ || leadership_.is_kept() || context_.life.is_copy()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     // If this member's Leave is committed, all members learn of it from the log. Then only the
     // voters need a Farewell, which lets them hold the next election without delay.
@@ -431,7 +430,7 @@ void GroupLoop::Impl::send_farewell() {
                                 (configuration.is_large() && !links_.monitors(member.id))))
             continue;
         sender_.send(member.id, sender_.endpoint_of(member.id),
-                     farewell_to(member.id, context_.leaving));
+                     farewell_to(member.id, context_.life.is_leaving()));
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // Also notify evicted voters, unless they have been silent: flushing a link to a silent
@@ -439,7 +438,7 @@ void GroupLoop::Impl::send_farewell() {
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
-            sender_.send_to(id, farewell_to(id, context_.leaving));
+            sender_.send_to(id, farewell_to(id, context_.life.is_leaving()));
         }
     }
 }

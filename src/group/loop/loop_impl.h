@@ -1,8 +1,5 @@
 // The implementation of GroupLoop: its parts, and the functions that coordinate them.
 // docs/internals/protocol.md describes the protocol.
-//
-// A member is either looking for an incarnation to found or join, or it is in one (`inside_`). It
-// is in an incarnation from enter() until give_up() or finish().
 #pragma once
 
 #include <deque>
@@ -58,7 +55,7 @@ public:
     // ---- group_loop.cpp: the loop iteration ----
     void turn(io::Inputs& inputs);
     Nanos next_deadline() const { return next_deadline_; }
-    bool finished() const { return finished_; }
+    bool finished() const { return context_.life.has_stopped(); }
     Nanos promised_until() const;
 
 private:
@@ -151,7 +148,7 @@ private:
     void withdraw_leases();
     void send_farewell();
     wire::Farewell farewell_to(MemberId id, bool clean) const;
-    void leave_incarnation();
+    void leave_incarnation(LifeEvent event);
     void reset_identity();
 
     // ---- restarts.cpp: restarts of durable members, and copies of their data directories ----
@@ -229,9 +226,6 @@ private:
         discovery_.hellos(),
         [this](MemberId id, base::Start start) { accept_start(id, start); }};
     AutoRepair auto_repair_{context_};
-    /// True if the data directory is proven to be a copy. Another process may then use this
-    /// member's id, so this member must send no Farewell.
-    bool is_copy_ = false;
 
     // ---- services for the component ----
     Messages messages_;
@@ -304,8 +298,6 @@ private:
 
     Moment last_turn_{};
     Nanos next_deadline_{};
-    bool started_ = false;
-    bool finished_ = false;
 };
 
 }  // namespace quorate::group

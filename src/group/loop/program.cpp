@@ -104,7 +104,7 @@ void Program::Impl::store(const char* path, std::string data,
 }
 
 void Program::Impl::publish(std::string_view topic, std::string data) {
-    if (!context_.joined) return;
+    if (!context_.life.is_joined()) return;
     messages_.send({}, wire::AppMessage::Address::news, 0,
                    Payload(std::string(topic) + '\0' + std::move(data)));
     messages_.flush();
@@ -139,7 +139,7 @@ void Program::Impl::on_turn() {
     apply_rules();
     if (may_begin() && (has_lease || !shared_.awaits_orders())) begin();
     // A leaving member publishes nothing, because the entry would delay its leadership transfer.
-    if (context_.leaving) {
+    if (context_.life.is_leaving()) {
         published_ = {};
     } else {
         report_state();
@@ -167,8 +167,8 @@ void Program::Impl::apply_rules() {
 }
 
 bool Program::Impl::may_begin() const {
-    return !activation_ && !context_.leaving && is_offered_lease() && !group_.raft->handing_on() &&
-           !group_.raft->preferred(context_.time);
+    return !activation_ && !context_.life.is_leaving() && is_offered_lease() &&
+           !group_.raft->handing_on() && !group_.raft->preferred(context_.time);
 }
 
 void Program::Impl::begin() {

@@ -38,7 +38,7 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
-    if (context.admitted != theirs.admitted) return context.admitted;
+    if (context.life.is_admitted() != theirs.admitted) return context.life.is_admitted();
     if (theirs.admitted && theirs.objection == wire::Objection::confirmed) return false;
     const base::Start own = context.start();
     if (descends_from({from.run, theirs.tokens}, own)) return true;
@@ -178,9 +178,9 @@ bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
 /// it may still need its handshakes. Only a Hello during the startup wait counts, so that hosts
 /// that boot one after another cannot keep postponing the election.
 void GroupLoop::Impl::await_objection(const wire::Header& from, const wire::Hello& hello) {
-    if (!inside_ || context_.run == 0 || context_.admitted || !hold_off_.withholds(context_.time) ||
-        group_.leader() || hello.standing.leader || from.incarnation != group_.incarnation() ||
-        is_sole_durable_voter())
+    if (!inside_ || context_.run == 0 || context_.life.is_admitted() ||
+        !hold_off_.withholds(context_.time) || group_.leader() || hello.standing.leader ||
+        from.incarnation != group_.incarnation() || is_sole_durable_voter())
         return;
     const HelloTarget* target = peers_.find_target(hello.self.endpoint);
     if (target == nullptr || !target->answered)
@@ -197,8 +197,8 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
         // the group has admitted this process, the higher number may come from a clone, and this
         // directory may be the original. So permanently mark the directory as a copy only if this
         // process was not admitted.
-        context_.admitted ? refuse(copied_directory, from.sender)
-                          : retire_copied_directory(from.sender);
+        context_.life.is_admitted() ? refuse(copied_directory, from.sender)
+                                    : retire_copied_directory(from.sender);
         return false;
     }
     const wire::Provenance& theirs = reply.provenance;
@@ -212,7 +212,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     // The peer objects that this member's data directory is a copy. But the directory may hold
     // acknowledged writes if this process was admitted, or if its committed entries conflict with
     // the peer's. In those cases, ignore the objection unless the peer reports a leader lease.
-    if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
+    if ((context_.life.is_admitted() || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         discovery_.withhold_vote(reply, context_.timing().election_max);
         context_.set_join_problem(
@@ -271,13 +271,14 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
             peers_.add_target(reply->standing.leader_endpoint, now());
-        if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two", true);
+        if (!context_.life.is_admitted())
+            context_.set_join_problem(problem + ": stop one of the two", true);
         return discovery_.withhold_vote(*reply, 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
     // Send no Farewell (leave message) when stopping. It would carry the id that both processes
     // share, so observers would conclude that the other process has left.
-    is_copy_ = true;
+    context_.life.mark_as_copy();
     // Mark this directory as a disposable copy only if the other process has committed every entry
     // of this member's log. That includes the entries beyond the stored commit index: a sole voter
     // commits alone, so it may have acknowledged those too.
@@ -296,9 +297,9 @@ void GroupLoop::Impl::store_refusal(io::Refusal refusal) {
 /// Stops using the data directory and the id for good. The member then exits or, with auto_repair,
 /// tries to rejoin under a new id.
 void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
-    is_copy_ = true;
+    context_.life.mark_as_copy();
     store_refusal({copied_directory, true});
-    if (!context_.options.member.auto_repair || store_ == nullptr || context_.leaving)
+    if (!context_.options.member.auto_repair || store_ == nullptr || context_.life.is_leaving())
         return refuse(copied_directory, detected_by);
     const Raft& raft = *group_.raft;
     io::Remains remains{.problem = "it is an outdated copy or a clone",
@@ -327,7 +328,7 @@ bool GroupLoop::Impl::is_overruled() {
     // Warn the operator of a possible deadlock. The leader's log conflicts with this member's log.
     // This member gives up its log only once the leader holds a lease, but the leader may need this
     // member's support to get that lease.
-    if (leader != nullptr && context_.run > 0 && !context_.admitted)
+    if (leader != nullptr && context_.run > 0 && !context_.life.is_admitted())
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "
             "restored from an outdated copy: start all members. If no leader gets a lease, stop "

@@ -58,7 +58,7 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     seen_ = group_.machine->user_machines().control_changed_at();
     has_more_chunks_ = false;
     if (replicas.empty() && progress_.empty()) return;
-    if (!context_.joined || context_.leaving || !group_.leader() ||
+    if (!context_.life.is_joined() || context_.life.is_leaving() || !group_.leader() ||
         !supports_machines(group_, peers_))
         return;
     detach_removed(replicas);
@@ -73,7 +73,8 @@ void CheckpointDriver::before_command(RequestId request, std::string_view data,
                                       std::span<const io::LocalReplica> replicas) {
     const auto command = consensus::AddressedCommand::read(data);
     const consensus::UserMachines& machines = group_.machine->user_machines();
-    if (!command || !context_.joined || machines.find(command->machine) != nullptr) return;
+    if (!command || !context_.life.is_joined() || machines.find(command->machine) != nullptr)
+        return;
     const bool is_removal = command->machine.empty();
     const std::string name(is_removal ? command->command : command->machine);
     const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);

@@ -36,7 +36,7 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     // each of them. They wait for the sync instead, unless an outcome needs their state now.
     const std::uint64_t outcomes = context_.outbox.indexed_outcomes();
     const bool has_outcome = std::exchange(outcomes_, outcomes) != outcomes;
-    if (!synced && !has_outcome && (is_connected() || !context_.joined)) {
+    if (!synced && !has_outcome && (is_connected() || !context_.life.is_joined())) {
         // A replica that is created later must not start from an abandoned incarnation's machines.
         const bool obsolete = !has_replicas_ && view_.member && view_.member != context_.self;
         if (obsolete) view_ = {};

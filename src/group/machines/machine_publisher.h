@@ -36,7 +36,7 @@ public:
     std::uint64_t restarted_at(std::uint64_t applied) const;
 
 private:
-    bool is_connected() const { return context_.joined && watch_.has_usable_quorum(); }
+    bool is_connected() const { return context_.life.is_joined() && watch_.has_usable_quorum(); }
 
     Context& context_;
     const GroupState& group_;

@@ -35,7 +35,7 @@ std::string printable_problem(std::string_view text) {
 }  // namespace
 
 void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
-    if (!context_.joined || !group_.leader()) {
+    if (!context_.life.is_joined() || !group_.leader()) {
         // Restart the timers, because replicas need a leader to announce themselves.
         for (auto& [name, tracked] : tracked_) {
             tracked.expects_too_many_since = base::never;
@@ -80,7 +80,7 @@ void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
 
 void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
                                std::uint64_t restarted_at) {
-    if (!context_.joined) return;
+    if (!context_.life.is_joined()) return;
     for (auto& [name, tracked] : tracked_) tracked.claim_due = base::long_ago;
     on_turn(replicas);
     const consensus::UserMachines& machines = group_.machine->user_machines();
@@ -191,7 +191,7 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     // `claim_snapshot` cannot change between the check above and this read of `signals.claim`: the
     // component's thread changes it only after this thread has published a newer snapshot.
     const consensus::ReplyClaim claim{context_.self, signals.claim};
-    if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.leaving) {
+    if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.life.is_leaving()) {
         tracked.claim_due =
             std::max(tracked.claim_due, context_.now() + context_.timing().heartbeat);
     }

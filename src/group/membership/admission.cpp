@@ -329,7 +329,7 @@ MemberId Admission::stopping_voter() const {
     const std::vector<MemberId>& voters = group_.raft->configuration().voters;
     const auto found =
         std::ranges::find_if(voters, [this](MemberId id) { return group_.raft->is_stopping(id); });
-    return found == voters.end() || context_.leaving ? MemberId{} : *found;
+    return found == voters.end() || context_.life.is_leaving() ? MemberId{} : *found;
 }
 
 bool Admission::may_seat_all() const {

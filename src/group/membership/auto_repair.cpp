@@ -39,7 +39,7 @@ void AutoRepair::begin(io::Remains remains) {
         "the data directory is unusable, and auto_repair waits for a leader: start or reconnect "
         "the other members. Only if most of them are permanently lost, run `quorate recover` on "
         "the most complete data directory, which discards the writes that it lacks");
-    context_.only_joins = true;
+    context_.life.apply(LifeEvent::distrust_data);
     remains_ = std::move(remains);
     since_ = context_.now();
     needed_.reset();
@@ -50,11 +50,11 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
     // quorum. So ignore replies until every lease that this member may have granted under its old
     // id has expired.
     const Nanos lease = std::max<Nanos>(context_.longest_lease(), reply.spec.timing.election_min);
-    if (!remains_ || !reply.standing.lease || asked_at < since_ + 2 * lease) return false;
+    if (!reply.standing.lease || asked_at < since_ + 2 * lease) return false;
     // Ignore a leader that has restarted, until the group has committed that restart (`admitted`).
     // Before then, the leader may still turn out to run on a copied data directory.
     if (!reply.provenance.tokens.empty() && !reply.provenance.admitted) return false;
-    if (!continues_history(reply, *remains_)) {
+    if (!continues_history(reply, remains_)) {
         context_.set_join_problem(
             "the data directory is unusable, but may hold writes that the leader lacks. To discard "
             "them, stop this member and run `quorate repair` on it. To keep them and discard the "
@@ -77,7 +77,7 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
         "rejoins under a new id");
     context_.set_join_problem({});
     ++context_.measurements.values().auto_repairs;
-    remains_.reset();
+    context_.life.apply(LifeEvent::discard_data);
     return true;
 }
 

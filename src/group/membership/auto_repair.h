@@ -29,14 +29,13 @@ public:
     /// Begins waiting for a leader that renews its lease without this member. This member must have
     /// stopped using its old id.
     void begin(io::Remains remains);
-    bool is_waiting() const { return remains_.has_value(); }
-    /// Handles the reply to a Hello that was sent at `asked_at`. Returns true if the reply ends the
-    /// wait. The caller must then move the member's old files aside (storage/replaced_files.h).
+    /// Handles the reply to a Hello that was sent at `asked_at`. Returns true if the reply ends
+    /// Phase::repairing. The caller must then move the old files aside (storage/replaced_files.h).
     bool is_ended_by(const wire::HelloReply& reply, Nanos asked_at);
 
 private:
     Context& context_;
-    std::optional<io::Remains> remains_;
+    io::Remains remains_;
     Nanos since_{};
     /// The first commit index that a lease holder reported during the wait. It covers every write
     /// that this member has acknowledged.

@@ -63,8 +63,8 @@ bool state_survives(const Context& context, const GroupState& group, const Peers
 
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers) {
-    const bool founds =
-        context.options.member.role == Role::member && !context.leaving && !context.only_joins;
+    const bool founds = context.options.member.role == Role::member && !context.life.is_leaving() &&
+                        !context.life.only_joins();
     if (!founds || context.options.spec.durable) return std::nullopt;
     if (group.inheritance) return group.inheritance->as_of;
     if (!group.raft || !holds_state(group) || !state_survives(context, group, peers))

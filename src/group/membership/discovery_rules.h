@@ -98,7 +98,7 @@ inline bool is_tie_breaker(const Context& context, const Peers& peers, MemberId 
 
 /// Returns whether this member can take part in a founding.
 inline bool may_found(const Context& context) {
-    return context.options.member.role != Role::observer && !context.only_joins;
+    return context.options.member.role != Role::observer && !context.life.only_joins();
 }
 
 /// Returns whether `peer` can take part in a founding. The peer must be alive and have replied

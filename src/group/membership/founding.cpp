@@ -130,7 +130,7 @@ std::string Founding::why_forbidden() const {
                       "directory (see `quorate inspect`), which discards the writes that only the "
                       "lost ones had");
     }
-    return context_.only_joins
+    return context_.life.only_joins()
                ? "this member only joins (join_only, or a repaired data directory), and has found "
                  "no group with a quorum: start the other members"
                : "";
@@ -231,8 +231,8 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
         hold_off_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
     const bool loses_data =
         group_.inheritance && !(peer && has_better_claim(context_, group_, from.sender, *peer));
-    answer.accepted = !group_.raft && !context_.leaving && why_forbidden().empty() && !own_ &&
-                      !promised && !loses_data && proposal.spec == context_.options.spec;
+    answer.accepted = !group_.raft && !context_.life.is_leaving() && why_forbidden().empty() &&
+                      !own_ && !promised && !loses_data && proposal.spec == context_.options.spec;
     if (answer.accepted) {
         hold_off_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
         accepted_spec_ = proposal.spec;
@@ -383,8 +383,9 @@ void Founding::founded(const wire::FoundingDone& done) {
     // The spec must also be the accepted one, because all founders must build the same initial
     // snapshot. The specs can differ if the sender runs Quorate 0.2.0. That version resends
     // FoundingDone with the group's current spec instead of the original spec.
-    if (group_.raft || context_.leaving || !hold_off_.has_accepted(founding.incarnation) ||
-        !named || founding.spec != accepted_spec_) {
+    if (group_.raft || context_.life.is_leaving() ||
+        !hold_off_.has_accepted(founding.incarnation) || !named ||
+        founding.spec != accepted_spec_) {
         ++context_.drops.stale;
         return;
     }

@@ -186,7 +186,7 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
     if (refusal == Refusal::spec || refusal == Refusal::timing) return has_matching_peer_;
     if (refusal != Refusal::group_full && refusal != Refusal::witnesses) return false;
     // The group is full. Wait for a vacancy only if configured to, or if rejoining.
-    if (!context_.options.member.waits_for_place && !was_admitted_) return false;
+    if (!context_.options.member.waits_for_place && !context_.life.was_admitted()) return false;
     const char* const advice = refusal == Refusal::witnesses
                                    ? "stop a witness, or start this process as a full member"
                                : context_.options.spec.pair ? "stop a member"

@@ -85,8 +85,6 @@ public:
     void ask(IncarnationId incarnation, const std::string& endpoint);
     void ask_again();
     void stop() { target_.reset(); }
-    /// Records that the group has admitted this member to the roster since this process started.
-    void admitted() { was_admitted_ = true; }
     /// Handles a HelloReply from `endpoint`. If that is the presumed leader's endpoint and the last
     /// JoinRequest could not be sent there, the next request becomes due immediately.
     void reached(const std::string& endpoint);
@@ -146,7 +144,6 @@ private:
     ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Target> target_;
-    bool was_admitted_ = false;
     /// The group size to put in JoinRequests, as reported by the group. 0 if it is unknown or
     /// it adopts no size; this member's own size is then used.
     std::uint32_t wanted_size_ = 0;

@@ -36,7 +36,7 @@ void LeaderlessGroup::on_heartbeat() {
 }
 
 bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
-    if (context_.leaving || peer.is_dead() || !peer.same_spec) return false;
+    if (context_.life.is_leaving() || peer.is_dead() || !peer.same_spec) return false;
     out_of_touch_.erase(peer.address.endpoint);
     std::vector<MemberRecord>& members = group_.members_met;
     const auto known = std::find_if(members.begin(), members.end(),

@@ -11,7 +11,7 @@ constexpr auto longest_leave = std::chrono::seconds(2);
 }
 
 void Leaving::begin(RequestId request, bool stays_member) {
-    context_.leaving = true;
+    context_.life.apply(LifeEvent::leave);
     under_way_ = UnderWay{.request = request,
                           .stays_member = stays_member,
                           .deadline = context_.now() + longest_leave,

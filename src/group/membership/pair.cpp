@@ -55,7 +55,7 @@ MemberId Pair::other_voter() const {
 /// voter. The other member cannot commit alone until this log removes the vote, except through
 /// continue_alone().
 bool Pair::holds_every_write() const {
-    if (!group_.raft || !context_.admitted) return false;
+    if (!group_.raft || !context_.life.is_admitted()) return false;
     const raft::Index applied = group_.raft->handed_out();
     return applied > 0 && group_.raft->log().keeps_vote_since(applied, context_.self);
 }
@@ -75,7 +75,8 @@ std::optional<Error> Pair::find_refusal() const {
                      "only a full member of a pair can continue alone: this member is an observer, "
                      "or its group lacks GroupSpec::pair"};
     }
-    if (context_.leaving) return Error{ErrorCode::left, "this member is leaving the group"};
+    if (context_.life.is_leaving())
+        return Error{ErrorCode::left, "this member is leaving the group"};
     if (is_sole_voter() || holds_every_write()) return std::nullopt;
     return Error{ErrorCode::refused,
                  std::string("this member cannot continue alone, because it may lack acknowledged "
@@ -130,7 +131,7 @@ bool Pair::is_mute(const Peer& peer) const {
 }
 
 void Pair::update_silent_peer(bool is_disk_full) {
-    const Peer* peer = context_.leaving ? nullptr : peers_.find(other_voter());
+    const Peer* peer = context_.life.is_leaving() ? nullptr : peers_.find(other_voter());
     // A member with a full disk would gain nothing by a fence.
     const bool is_silent =
         peer != nullptr && !is_disk_full &&
@@ -195,7 +196,7 @@ void Pair::left() {
     configured_at_ = base::never;
     ignored_at_ = base::long_ago;
     if (!pending_) return;
-    finish(Error{context_.leaving ? ErrorCode::left : ErrorCode::lost,
+    finish(Error{context_.life.is_leaving() ? ErrorCode::left : ErrorCode::lost,
                  "this member left its group or incarnation before it held the lease alone"});
 }
 
@@ -231,7 +232,7 @@ bool Pair::settle_rivalry(MemberId id, const Peer& rival, Nanos led_for) {
     peers_.request_within(rival.address.endpoint, timing.heartbeat);
     const std::uint64_t ours = group_.latest_epoch();
     const std::uint64_t theirs = rival.standing.token_epoch;
-    if (!context_.admitted && !group_.leads()) {
+    if (!context_.life.is_admitted() && !group_.leads()) {
         // This process has not acted yet, so it must not displace a running member.
         group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
         return ours <= theirs;

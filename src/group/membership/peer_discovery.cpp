@@ -49,7 +49,7 @@ void PeerDiscovery::meet(const MemberRecord& member) {
     if (peer.address.endpoint == member.endpoint && (!is_outdated || peer.is_dead())) return;
     // A newcomer passes through old rosters, which only suggest where to ask. Afterwards, a record
     // is recent evidence, because the leader has verified its endpoint.
-    if (!context_.joined && !is_outdated && answers(context_, peers_, peer))
+    if (!context_.life.is_joined() && !is_outdated && answers(context_, peers_, peer))
         return verify(member.endpoint);
     failure_detector_.locate(member.id, member.endpoint, context_.now());
 }
@@ -139,8 +139,8 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     }
     // While new peers keep appearing, or a peer has a quorum, the group's startup is making
     // progress. So postpone the fallback from the hubs to contacting all members.
-    const bool is_growing =
-        (!target->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
+    const bool is_growing = (!target->answered || reply.standing.quorum) &&
+                            !context_.life.was_in_incarnation() && uses_hubs(context_);
     if (is_growing) prolong_use_of_hubs(context_, false);
     hellos_.on_reply(from.sender, *target, reply.nonce);
     introduce(from, reply.self);
@@ -188,7 +188,9 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
     const bool other = theirs.kind == Kind::membership;
-    if ((!ours && !other) || group_.was_inside || context_.leaving || peer.same_spec) return false;
+    if ((!ours && !other) || context_.life.was_in_incarnation() || context_.life.is_leaving() ||
+        peer.same_spec)
+        return false;
     const bool is_alone = peer.standing.quorum ? theirs.size == 1 : !peer.standing.company;
     const bool has_worked =
         had_company_ || group_.members_met.size() > 1 || (ours && context_.options.spec.size == 1);

@@ -63,7 +63,7 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.recovered = false;
     standing.quorum = standing.lease = standing.unused = false;
     standing.company = group_.members_met.size() > 1;
-    standing.only_joins = context_.only_joins;
+    standing.only_joins = context_.life.only_joins();
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
     standing.keys_digest = transport_.keys_digest();
@@ -71,7 +71,7 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
         standing.newest_level = context_.options.level;
     standing.tie_breaker = context_.options.member.tie_breaker;
     standing.uptime_ms = 0;
-    if (!group_.was_inside && started_at_ != base::never) {
+    if (!context_.life.was_in_incarnation() && started_at_ != base::never) {
         const std::int64_t uptime = (context_.now() - started_at_) / std::chrono::milliseconds(1);
         standing.uptime_ms =
             static_cast<std::uint32_t>(std::clamp<std::int64_t>(uptime, 1, UINT32_MAX));
@@ -107,7 +107,7 @@ wire::Hello PeerDiscovery::make_hello() {
         sender_.introduction(), {}, context_.options.spec, context_.random.next(), {}};
     write_standing(hello.standing);
     hello.standing.empty = watch_.is_empty();
-    hello.provenance = {context_.lineage.tokens, context_.admitted};
+    hello.provenance = {context_.lineage.tokens, context_.life.is_admitted()};
     return hello;
 }
 
@@ -181,7 +181,7 @@ wire::HelloReply PeerDiscovery::reply_to(const wire::Hello& hello) {
     wire::HelloReply reply{sender_.introduction(), {}, context_.options.spec, hello.nonce, {}};
     write_standing(reply.standing);
     reply.standing.empty = watch_.is_empty();
-    reply.provenance = {context_.lineage.tokens, context_.admitted};
+    reply.provenance = {context_.lineage.tokens, context_.life.is_admitted()};
     if (context_.has_seniority() && !context_.is_leaderless())
         reply.standing.seniority = seniority_for_(hello.standing.incarnation);
     if (hello.standing.only_joins && reply.standing.lease) {

@@ -31,7 +31,7 @@ bool Properties::assign(const Property& wanted) {
 }
 
 void Properties::on_heartbeat() {
-    const MemberRecord* agreed = context_.joined ? group_.find(context_.self) : nullptr;
+    const MemberRecord* agreed = context_.life.is_joined() ? group_.find(context_.self) : nullptr;
     if (agreed == nullptr || agreed->properties == own_) return;
     if (!context_.is_leaderless()) {
         // The roster does not show the current properties yet. A proposal can be lost, so repeat it

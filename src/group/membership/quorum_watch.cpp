@@ -83,7 +83,7 @@ MemberId QuorumWatch::report_leader() {
     const bool changed =
         leader != seen_.reported_leader ||
         (leader && (term != seen_.reported_term || group_.epoch() != seen_.reported_epoch));
-    if (!changed || (!context_.joined && !seen_.reported_leader)) return {};
+    if (!changed || (!context_.life.is_joined() && !seen_.reported_leader)) return {};
     // A late heartbeat starts a pre-vote, although the leader is usually still alive. So post
     // LeaderLost only when a new term begins, the leader is declared dead, or the leader has been
     // silent for 2 * election_max.
@@ -94,7 +94,7 @@ MemberId QuorumWatch::report_leader() {
     if (only_late) return {};
     context_.membership_changed();
     report_leader_lost();
-    if (!leader || !context_.joined) return {};
+    if (!leader || !context_.life.is_joined()) return {};
     seen_.reported_leader = leader;
     seen_.reported_term = term;
     seen_.reported_epoch = group_.epoch();
@@ -116,7 +116,7 @@ void QuorumWatch::report_leader_lost() {
 bool QuorumWatch::is_possible() const {
     // A member that is still catching up passes through old configurations, whose voters may have
     // been replaced long ago. Until it has joined, only its leader can judge the quorum.
-    if (!context_.joined && !group_.leads() && is_led()) return true;
+    if (!context_.life.is_joined() && !group_.leads() && is_led()) return true;
     return raft::is_quorum(group_.raft->configuration(),
                            [&](MemberId id) { return !peers_.is_dead(id); });
 }
@@ -210,11 +210,10 @@ std::uint32_t QuorumWatch::alive_count() const {
 }
 
 void QuorumWatch::report_quorum() {
-    seen_.has_joined |= context_.joined;
-    // An evicted member has `joined` false, but must still report QuorumLost. Otherwise its
-    // component would not learn of the lost quorum until the member has rejoined.
-    const bool may_report =
-        context_.joined || (seen_.has_joined && !context_.leaving && !has_usable_quorum());
+    // An evicted member must still report QuorumLost. Otherwise its component would not learn of
+    // the lost quorum until the member has rejoined.
+    const bool may_report = context_.life.is_joined() ||
+                            (context_.life.phase() == Phase::evicted && !has_usable_quorum());
     if (!may_report || has_usable_quorum() != reported_quorum_lost_) return;
     reported_quorum_lost_ = !has_usable_quorum();
     // The roster can briefly exceed spec.size, so report the larger of the two. When a group grows
@@ -246,7 +245,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
             peers_.rediscover(context_.now());
     }
     report_quorum();
-    if (context_.leaving || (seen_.has_quorum && is_led())) {
+    if (context_.life.is_leaving() || (seen_.has_quorum && is_led())) {
         seen_.founders_since = base::never;
         seen_.logged_wait = false;
         return std::nullopt;

@@ -158,8 +158,6 @@ private:
         Nanos founders_since = base::never;
         Nanos founders_at{};
         bool logged_wait = false;
-        /// True once this member has joined the incarnation. Stays true after an eviction.
-        bool has_joined = false;
         bool is_cut_off = false;
         /// When this member entered the incarnation, or resumed after a stall.
         Nanos listening_since{};

@@ -257,7 +257,7 @@ bool Rivals::lacks_leader_for(Nanos time, const Contest& contest) const {
 
 std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, Nanos asked_at,
                                    const Timing& timing) {
-    if (context_.leaving) return std::nullopt;
+    if (context_.life.is_leaving()) return std::nullopt;
     const wire::Standing& theirs = peer.standing;
     // Only a reply from the rival's lease holder proves that the rival is active.
     const bool is_holder = theirs.quorum && theirs.leader == from.sender && theirs.lease;
@@ -327,7 +327,8 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
         // A verdict is valid only briefly.
         peers_.request_within(rival.address.endpoint, timing.heartbeat);
         // A member that starts beside a prevailing rival must not help to elect a second leader.
-        if (ranking.prevails && context_.run > 0 && !context_.admitted && !group_.leader())
+        if (ranking.prevails && context_.run > 0 && !context_.life.is_admitted() &&
+            !group_.leader())
             group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
     }
     const bool is_outranked =
@@ -336,7 +337,7 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
                    : split;
     // A member that has been cut off from its leader cannot know whether the others kept a quorum.
     const bool is_certain =
-        !by_verdict || ranking.ground != wire::Ground::recovery || !context_.admitted;
+        !by_verdict || ranking.ground != wire::Ground::recovery || !context_.life.is_admitted();
     if (ranking.prevails && is_outranked) return outranked_by(rival, ranking.ground, is_certain);
     if (!yields_for_lack_of_leader(rival, contest, ranking)) return std::nullopt;
     return Defeat{incarnation_of(rival) + " has a leader and a quorum, and this member has none",
@@ -394,7 +395,7 @@ void Rivals::note_epoch(const wire::Header& from, wire::Standing theirs) {
 /// Returns whether a rival's tokens are still higher, and this incarnation can raise its epoch.
 bool Rivals::must_raise_epoch() const {
     return rival_epoch_ >= group_.epoch() && group_.epoch() != consensus::max_epoch &&
-           context_.joined && group_.leader() && !hears_older_peer(context_, peers_) &&
+           context_.life.is_joined() && group_.leader() && !hears_older_peer(context_, peers_) &&
            supports_level(group_, peers_, consensus::level_of_fleets);
 }
 

@@ -48,7 +48,7 @@ Messages::Messages(Context& context, const GroupState& group, Peers& peers, Fram
 
 std::optional<Error> Messages::check_receiver(MemberId to) const {
     const MemberRecord* member = group_.find(to);
-    if (!context_.joined) return Error{ErrorCode::unknown_member, not_in_the_group};
+    if (!context_.life.is_joined()) return Error{ErrorCode::unknown_member, not_in_the_group};
     if (member == nullptr) {
         return Error{
             ErrorCode::unknown_member,
@@ -232,7 +232,7 @@ void Messages::take_held(MemberId sender) {
 void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& messages) {
     const std::uint64_t lost = order_.take_lost(from.sender);
     if (messages.messages.empty() && lost == 0) return;
-    const bool acquainted = context_.joined && group_.has(from.sender);
+    const bool acquainted = context_.life.is_joined() && group_.has(from.sender);
     const auto of_sender = static_cast<std::size_t>(
         std::count_if(waiting_.begin(), waiting_.end(),
                       [&](const auto& waiting) { return waiting.header.sender == from.sender; }));
@@ -240,7 +240,7 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         deliver(from.sender, messages, lost);
         return;
     }
-    if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
+    if (!acquainted && context_.life.is_joined() && order_.has_departed(from.sender)) {
         // The sender has already left, so drop these messages and report them as lost.
         // on_member_left() has not reported them yet: it reports losses only up to the message
         // count in the sender's Leave entry, and these messages lie beyond that count. (Below
@@ -292,7 +292,7 @@ void Messages::admit_waiting() {
     for (auto next = waiting.begin(); next != waiting.end();) {
         Waiting& each = *next++;
         const bool ours = group_.incarnation() == each.header.incarnation;
-        if (ours && context_.joined && group_.has(each.header.sender)) {
+        if (ours && context_.life.is_joined() && group_.has(each.header.sender)) {
             const std::uint64_t dropped = order_.take_lost(each.header.sender);
             deliver(each.header.sender, each.messages, dropped + each.lost);
         } else if (context_.now() < each.until) {
@@ -308,7 +308,8 @@ void Messages::admit_waiting() {
             const Peer* peer = peers_.find(each.header.sender);
             if (behind != waiting.end()) {
                 behind->lost += lost;
-            } else if (ours && context_.joined && peer != nullptr && peer->sent_farewell) {
+            } else if (ours && context_.life.is_joined() && peer != nullptr &&
+                       peer->sent_farewell) {
                 // The sender has left and will send no more frames, so report the loss now.
                 deliver(each.header.sender, {}, lost);
             } else {
@@ -343,12 +344,12 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
     const auto sent = std::ranges::find_if(left.sent, is_for_self);
-    if (!context_.joined && sent == left.sent.end()) return;
+    if (!context_.life.is_joined() && sent == left.sent.end()) return;
     // Deliver the sender's buffered out-of-order frames, skipping the gaps between them. Do not use
     // take_held(): it would move them to `waiting_`, because the sender is no longer in the roster.
     while (order_.skip_gap(id)) {
         while (const auto held = order_.next_held(id)) {
-            if (context_.joined) {
+            if (context_.life.is_joined()) {
                 deliver(id, held->messages, order_.take_lost(id));
             } else {
                 order_.add_lost(id, held->messages.messages.size());

@@ -98,7 +98,7 @@ void Mirrors::on_turn() {
     follow_component();
     if (mirrors_.empty()) return;
     const bool takes_part =
-        group_.raft && context_.joined && context_.options.member.role != Role::witness;
+        group_.raft && context_.life.is_joined() && context_.options.member.role != Role::witness;
     const FencingToken token =
         takes_part ? FencingToken{group_.epoch(), group_.term()} : FencingToken{};
     const bool leader_changed = token != token_ || group_.leader() != leader_;

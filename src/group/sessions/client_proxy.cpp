@@ -171,7 +171,7 @@ void ClientProxy::send_again(std::uint64_t key, RequestQueue& queue) {
 }
 
 void ClientProxy::notice_other_leader() {
-    const MemberId leader = context_.joined ? group_.leader() : MemberId{};
+    const MemberId leader = context_.life.is_joined() ? group_.leader() : MemberId{};
     if (leader == leader_ && group_.term() == term_) return;
     leader_ = leader;
     term_ = group_.term();
@@ -262,7 +262,7 @@ void ClientProxy::publish() {
         records_.clear();
         news_.lists_all = false;
     }
-    if (group_.machine && !context_.joined) return;
+    if (group_.machine && !context_.life.is_joined()) return;
     if (group_.machine) {
         shown_ = group_.machine->registry().tree();
         news_.changed_at =

@@ -9,7 +9,7 @@ namespace quorate::group {
 void SessionLease::on_turn() {
     // After a restart, the recorded session belongs to the previous process until the group has
     // applied this member's new Join.
-    const bool own = !context_.leaving && group_.has(context_.self, context_.run);
+    const bool own = !context_.life.is_leaving() && group_.has(context_.self, context_.run);
     const std::uint64_t session = own ? group_.session_of(context_.self) : 0;
     if (session != session_) {
         withdraw();

@@ -263,7 +263,7 @@ std::optional<Error> Inspections::check_registry_available() const {
                      "the queried member is a witness and has no copy of the registry: query "
                      "another member"};
     }
-    if (!group_.machine || !context_.joined) {
+    if (!group_.machine || !context_.life.is_joined()) {
         return Error{
             ErrorCode::no_quorum,
             "the queried member has not joined a group yet: retry, or query another member"};

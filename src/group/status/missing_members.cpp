@@ -67,7 +67,7 @@ void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
         return;
     }
     // A member that has been in the group has the agreed value, also after a reset.
-    const bool was_inside = group_.was_inside;
+    const bool was_inside = context_.life.was_in_incarnation();
     const bool peer_was_inside = standing.uptime_ms == 0;
     Known& known = remember(peer.name, peer.endpoint);
     known.required = ours;

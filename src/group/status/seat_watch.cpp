@@ -61,10 +61,10 @@ Seats count_seats(const raft::Configuration& committed, const raft::Configuratio
 }
 
 void SeatWatch::refresh() {
-    if (!group_.raft || !context_.joined) reported_.reset();
+    if (!group_.raft || !context_.life.is_joined()) reported_.reset();
     if (!group_.raft) return;
     const Seats seats = count();
-    if (!context_.joined || reported_ == seats) return;
+    if (!context_.life.is_joined() || reported_ == seats) return;
     reported_ = seats;
     context_.outbox.post(seats);
 }
@@ -99,7 +99,7 @@ bool SeatWatch::judges() const {
 
 bool SeatWatch::answers(MemberId id, bool judges) const {
     if (group_.raft->is_disk_stalled(id)) return false;
-    if (id == context_.self) return !context_.leaving;
+    if (id == context_.self) return !context_.life.is_leaving();
     if (!group_.has(id) || peers_.is_dead(id) || failure_detector_.suspects(id)) return false;
     if (!judges) return watch_.has_confirmed_quorum() || watch_.is_alive(id);
     // Only Raft responses to this leader prove that the voter is alive, because a Hello may be old

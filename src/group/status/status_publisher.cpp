@@ -7,7 +7,7 @@ namespace quorate::group {
 State state_of(const Context& context, const GroupState& group) {
     const Role role = context.options.member.role;
     if (context.is_leaderless()) {
-        if (!context.joined) return State::outside;
+        if (!context.life.is_joined()) return State::outside;
         return role == Role::observer ? State::observer : State::follower;
     }
     if (!group.raft) return State::outside;
@@ -113,7 +113,7 @@ void StatusPublisher::publish() {
 /// The tree is empty if this member has discarded the registry. It does not change while a
 /// rejoining member replays old entries, because the component may already have read a newer tree.
 const registry::Tree& StatusPublisher::current_registry() const {
-    if (group_.machine ? !context_.joined : group_.shows_last_registry) return registry_;
+    if (group_.machine ? !context_.life.is_joined() : group_.shows_last_registry) return registry_;
     return group_.machine ? group_.machine->registry().tree() : empty_tree_;
 }
 

@@ -44,10 +44,11 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
                         const QuorumWatch& watch, const Joining& joining,
                         const MissingMembers& missing) {
     if (!context.join_problem.empty()) return context.join_problem;
-    if (context.is_leaderless() || context.leaving) return {};
+    if (context.is_leaderless() || context.life.is_leaving()) return {};
     if (!group.raft) return waiting_outside(context, peers, joining, missing.spec_conflict());
     if (group.leader() && watch.has_confirmed_quorum())
-        return context.joined ? "" : "for the leader's log, to complete this member's join";
+        return context.life.is_joined() ? ""
+                                        : "for the leader's log, to complete this member's join";
     if (!context.silent_peer.empty()) {
         return "for " + context.silent_peer +
                ", the other member of the pair: start it, reconnect it or free its disk. Only if "
@@ -70,7 +71,7 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
         return "for the other member of the pair, which may have writes that this member lacks: "
                "start or reconnect it";
     }
-    if (!context.joined)
+    if (!context.life.is_joined())
         return "for the leader, to complete this member's join: check the others and the network";
     std::string text = "for a quorum of the voters: start or reconnect the others";
     if (context.run > 0 && context.options.member.role == Role::member && !watch.is_led()) {

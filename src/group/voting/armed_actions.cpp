@@ -62,7 +62,7 @@ void ArmedActions::on_heartbeat() {
 }
 
 void ArmedActions::report_absences() {
-    if (!context_.joined || (context_.run > 0 && !context_.admitted)) return;
+    if (!context_.life.is_joined() || (context_.run > 0 && !context_.life.is_admitted())) return;
     std::erase_if(agreed_in_absence_, [this](const auto& entry) {
         const auto& [poll, action] = entry;
         if (clocks_.waits_for_measurement(action.terms) || doubts_own_clock(action.terms))

@@ -50,7 +50,7 @@ public:
     ///
     /// If this member was absent during the vote, on_heartbeat() reports the action as missed.
     void arm(const consensus::Action& action) {
-        arm(action, context_.run > 1 && !context_.admitted);
+        arm(action, context_.run > 1 && !context_.life.is_admitted());
     }
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time. Reports the pending actions in which this member had no vote.

@@ -13,7 +13,7 @@ void OwnVotes::cast(const io::SendVote& vote, Nanos deadline) {
 }
 
 void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
-    if (!context_.joined) {
+    if (!context_.life.is_joined()) {
         context_.failed(vote.request, ErrorCode::no_quorum, not_in_the_group);
         return;
     }

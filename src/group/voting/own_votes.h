@@ -90,7 +90,7 @@ private:
     /// member has joined the group, if it was in the poll's electorate (`had_vote`), or if the
     /// component requested the poll and is waiting for the result.
     bool should_report(PollId poll, bool had_vote) const {
-        return context_.joined || had_vote || context_.outbox.expects_result(poll);
+        return context_.life.is_joined() || had_vote || context_.outbox.expects_result(poll);
     }
 
     struct Vote {

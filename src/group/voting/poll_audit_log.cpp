@@ -45,7 +45,7 @@ void PollAuditLog::write(PollId poll, const std::string& text) const {
 
 void PollAuditLog::opened(const consensus::Poll& poll,
                           const consensus::StateMachine& machine) const {
-    if (!is_on() || !context_.joined) return;
+    if (!is_on() || !context_.life.is_joined()) return;
     std::string text = member_label(machine, poll.requester) + " requested a vote on " +
                        (poll.action ? "the action " : "") + escaped_topic(poll.topic.view()) +
                        ": " + std::string(to_string(poll.kind)) + " of " +
@@ -64,14 +64,15 @@ void PollAuditLog::opened(const consensus::Poll& poll,
 
 void PollAuditLog::counted(PollId poll, MemberId voter, const consensus::Poll::Ballot& ballot,
                            const consensus::StateMachine& machine) const {
-    if (!is_on() || !context_.joined || ballot.choice == consensus::Poll::Ballot::Choice::none)
+    if (!is_on() || !context_.life.is_joined() ||
+        ballot.choice == consensus::Poll::Ballot::Choice::none)
         return;
     write(poll, member_label(machine, voter) + voted_text(answer_on(ballot)));
 }
 
 void PollAuditLog::cancelled_by(PollId poll, MemberId member,
                                 const consensus::StateMachine& machine) const {
-    if (is_on() && context_.joined)
+    if (is_on() && context_.life.is_joined())
         write(poll, member_label(machine, member) + " cancelled the action");
 }
 

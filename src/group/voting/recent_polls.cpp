@@ -82,7 +82,7 @@ void RecentPolls::end(Kept& kept, Outcome outcome) {
 
 void RecentPolls::opened(const consensus::Poll& poll) {
     // A joining member replays old entries. Recording them would show old polls as current.
-    if (!context_.joined) return;
+    if (!context_.life.is_joined()) return;
     PollRecord& record = begin(poll.id, poll.topic, poll.action).record;
     record.number = poll.opened_at;
     record.requester = poll.requester;

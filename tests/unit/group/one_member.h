@@ -48,9 +48,15 @@ struct NotingAlarm final : io::Alarm {
 struct OneMember {
     explicit OneMember(std::uint32_t members) : group(members), context({}, clock, mailbox) {
         context.self = consensus::member(1);
-        context.joined = true;
+        live_through({LifeEvent::join});
     }
 
+    /// Begins the member's life again, and applies `events` after its start.
+    void live_through(std::initializer_list<LifeEvent> events) {
+        context.life = {};
+        context.life.apply(LifeEvent::start);
+        for (const LifeEvent event : events) context.life.apply(event);
+    }
     void pass(Nanos time) {
         clock.time.monotonic += time;
         clock.time.elapsed += time;

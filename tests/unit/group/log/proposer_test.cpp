@@ -80,7 +80,7 @@ TEST(Proposer, RestartedMemberProposesNoRequestBeforeItsJoinIsApplied) {
     Member here(1);
     here.context.run = 2;
     EXPECT_TRUE(here.proposer.check_can_commit());
-    here.context.admitted = true;
+    here.context.life.admit();
     EXPECT_FALSE(here.proposer.check_can_commit());
 }
 
@@ -151,12 +151,12 @@ TEST(Proposer, RegistryChangeWaitsForTheNextLeader) {
 TEST(Proposer, RegistryChangeWaitsUntilTheMemberHasJoined) {
     Member here(3);
     here.follow();
-    here.context.joined = false;
+    here.live_through({LifeEvent::enter});
     io::SendTransaction change = creation_of("/a", 7);
     here.proposer.change_registry(change);
     here.end_turn();
     EXPECT_TRUE(here.told<RequestDone>().empty());
-    here.context.joined = true;
+    here.context.life.apply(LifeEvent::join);
     here.end_turn();
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
 }

@@ -88,7 +88,7 @@ TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
     EXPECT_TRUE(waits_after(Refusal::unstated, "g has 1 witnesses, and its size of 3 allows"));
     here.context.options.member.waits_for_place = false;
     EXPECT_FALSE(waits_after(Refusal::witnesses, "to a newcomer"));
-    here.joining.admitted();
+    here.context.life.admit();
     EXPECT_TRUE(waits_after(Refusal::witnesses, "to an evicted witness"));
 }
 

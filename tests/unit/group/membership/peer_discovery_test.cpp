@@ -101,7 +101,7 @@ TEST(PeerDiscovery, FollowsAMemberOnlyAfterItHasRepliedAtItsNewEndpoint) {
 
 TEST(PeerDiscovery, OnlyANewcomerPrefersTheEndpointOfAPeerThatRepliesToTheRosters) {
     Stranger here;
-    here.context.joined = false;
+    here.live_through({LifeEvent::enter});
     here.meet(2);
     MemberRecord record = consensus::record(2);
     record.endpoint = "tcp://10.0.0.99:1";
@@ -109,7 +109,7 @@ TEST(PeerDiscovery, OnlyANewcomerPrefersTheEndpointOfAPeerThatRepliesToTheRoster
     EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
     here.introductions.on_turn();
     EXPECT_EQ(here.sent<wire::Hello>().at(0).endpoint, record.endpoint);
-    here.context.joined = true;
+    here.context.life.apply(LifeEvent::join);
     here.introductions.meet(record);
     EXPECT_EQ(here.post.endpoint_of(member(2)), record.endpoint);
     here.mark_dead(2);

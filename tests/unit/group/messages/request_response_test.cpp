@@ -14,10 +14,7 @@ using namespace std::chrono_literals;
 using Address = wire::AppMessage::Address;
 
 struct Asker : AmongOthers {
-    Asker() : AmongOthers(3) {
-        enter();
-        context.joined = true;
-    }
+    Asker() : AmongOthers(3) { enter(); }
     /// Sends a question to member 2, and returns the question's number.
     std::uint32_t ask(RequestId request, Nanos timeout = 1s) {
         io::Ask command{request, member(2), Payload("voltage?"), timeout};

@@ -93,13 +93,13 @@ TEST(StatusPublisher, PublishesNoRegistryChangeUntilTheMemberHasJoined) {
     ShownBoard here;
     here.lead();
     here.board.publish();
-    here.context.joined = false;
+    here.live_through({LifeEvent::enter});
     const consensus::ChangeRegistry change{
         .from = consensus::member(1), .request = 1, .parts = {registry::Create{.path = "/limit"}}};
     here.known.machine->apply(100, consensus::encode(change));
     here.board.publish();
     EXPECT_EQ(here.shown.tree.find("/limit"), nullptr);
-    here.context.joined = true;
+    here.context.life.apply(LifeEvent::join);
     here.board.publish();
     EXPECT_NE(here.shown.tree.find("/limit"), nullptr);
 }

@@ -129,7 +129,7 @@ TEST(RecentPolls, RecordsAnOpenPollAsLostWhenTheIncarnationIsAbandoned) {
 
 TEST(RecentPolls, OmitsPollsReplayedBeforeTheMemberJoined) {
     Recording here;
-    here.context.joined = false;
+    here.live_through({LifeEvent::enter});
     here.take(here.group.ask(Voting::consensus));
     here.take(here.group.vote(1, false));
     EXPECT_TRUE(here.recorder.records().empty());
