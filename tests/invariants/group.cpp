@@ -86,7 +86,7 @@ void Leaving::check_invariants() const {
 
 void Pair::check_invariants() const {
     QUORATE_CHECK((context_.options.spec.pair && group_.raft) ||
-                      (!pending_ && configured_at_ == never && context_.silent_peer.empty()),
+                      (!pending_ && configured_at_ == never && silent_peer_.empty()),
                   "Pair: there is no state outside the incarnation of a pair");
     QUORATE_CHECK(!pending_ || context_.life.is_admitted() || pending_->has_continued,
                   "Pair: only an admitted member waits to continue alone");
@@ -97,7 +97,7 @@ void QuorumWatch::check_invariants() const {
                   "QuorumWatch: there is no quorum and no leader outside an incarnation");
     QUORATE_CHECK((seen_.led_since != never) == group_.leads(),
                   "QuorumWatch: led_since() is set exactly on the leader");
-    QUORATE_CHECK(!seen_.has_quorum || !context_.has_waited_long,
+    QUORATE_CHECK(!seen_.has_quorum || !seen_.has_waited_long,
                   "QuorumWatch: a quorum ends the wait");
     if (!group_.raft || !context_.life.is_joined()) return;
     QUORATE_CHECK(reported_quorum_lost_ == !has_usable_quorum(),

@@ -1,9 +1,8 @@
 // The `core` module holds the facilities that every part of a member uses: its identity, the time,
 // the table of peers, and the senders of frames and events. It contains no protocol logic.
 //
-// Context is the state that the parts of one GroupLoop share, such as this member's id, the latest
-// clock reading, the event outbox and the logger. The loop owns it and passes it to each part's
-// constructor.
+// Context is the state that all parts of one GroupLoop share, such as this member's id, the latest
+// clock reading, the event outbox and the logger. The state of a feature belongs to that feature.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +16,6 @@
 #include "group/core/lifecycle.h"
 #include "group/core/measurements.h"
 #include "group/core/options.h"
-#include "group/core/wall_clock.h"
 #include "io/clock.h"
 
 namespace quorate::group {
@@ -58,44 +56,12 @@ struct Context {
     /// Returns the base from which this process numbers its requests and its Sync queries. Each run
     /// has a different base, so a restarted member never reuses a number.
     std::uint64_t numbers_before_run() const { return run << 40; }
-    /// The group size that this member was configured with. Every recovery from a data directory
-    /// saves it here, and then overwrites options.spec.size with the stored size, which may be the
-    /// same. 0 if this process has not recovered from a data directory.
-    std::uint32_t configured_size = 0;
     Moment time{};
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
     /// In that case options.spec.max_voters is 7, for compatibility with older members
     /// (base::exchanged_max_voters()). This flag distinguishes the default from an explicit 7.
     bool all_vote = false;
-    /// True while this member has been without a quorum for longer than refound_after.
-    bool has_waited_long = false;
-    /// MemberOptions::application, or else that of this member's peers. ApplicationFilter maintains
-    /// it.
-    std::string application = options.member.application;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
-    std::string other_leader;  ///< See GroupStatus::other_leader. Rivals maintains it.
-    std::vector<std::string> keys_differ;  ///< See GroupStatus. KeyComparison maintains it.
-    std::string silent_peer;               ///< See GroupStatus. Pair maintains it.
-    /// How late loop iterations started, relative to their deadlines: the last and the greatest
-    /// delay.
-    Lateness lateness;
-    /// The last time that a HelloReply arrived late. A late reply is taken as a sign of network
-    /// congestion (discovery_rules.h).
-    Nanos congested_at = base::long_ago;
-    Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
-    struct {
-        base::MajorityTime majority_time;
-        /// Requests and votes that need the majority time (the median of the voters' wall clocks)
-        /// wait for its first measurement, but only until this deadline. The deadline is
-        /// base::never while no leader is known, and long_ago if there is nothing to wait for.
-        Nanos pending_until = base::never;
-        /// The time at which this member first requested or saw a timed action. Only timed actions
-        /// need adjtimex(), and a seccomp filter might kill the process for calling it. So under
-        /// such a filter, the worker does not call adjtimex() before this time.
-        Nanos first_action_at = base::never;
-
-        void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }
-    } wall_clocks;
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure
     /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
@@ -126,14 +92,6 @@ struct Context {
         status_changed();
     }
 
-    bool uses_wall_clock() const {
-        return options.member.clock == ActionClock::realtime ||
-               options.member.clock == ActionClock::tai;
-    }
-    WallClock wall_clock() const {
-        return {clock, options.member.clock, options.member.clock_error, wall_clocks.majority_time};
-    }
-
     /// Returns whether this member sends and obeys wire::Seniority.
     bool has_seniority() const {
         return options.has_seniority && options.level >= consensus::level_of_fleets;
@@ -141,8 +99,6 @@ struct Context {
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }
 
-    /// Sets the group size that is currently in effect. Called by ResizeTracker.
-    void set_size(std::uint32_t size) { options.spec.size = size; }
     /// Adopts a group's durability if this member is an observer without a data directory, which
     /// may join both durable and volatile groups.
     void adopt_durability(bool durable) {

@@ -150,7 +150,7 @@ wire::Introduction FrameSender::introduction() const {
             own_endpoint(),
             context_.options.member.role,
             std::min(context_.options.level, consensus::newest_roster_level),
-            context_.application,
+            application,
             context_.options.member.application.empty()};
 }
 

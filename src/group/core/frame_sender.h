@@ -21,7 +21,11 @@ class FrameSender {
 public:
     FrameSender(Context& context, const GroupState& group, const Peers& peers,
                 io::Transport& transport)
-        : context_(context), group_(group), peers_(peers), transport_(transport) {}
+        : application(context.options.member.application),
+          context_(context),
+          group_(group),
+          peers_(peers),
+          transport_(transport) {}
 
     /// Sends `body` to endpoint_of(to). Returns false if the frame was not queued.
     bool send_to(MemberId to, wire::Body body);
@@ -90,6 +94,9 @@ public:
     bool is_on_own_host(const Origin& origin) const { return transport_.is_own(origin.address); }
     /// Returns this member's name, endpoint, role and protocol level.
     wire::Introduction introduction() const;
+    /// The application that introduction() states: MemberOptions::application, or else that of this
+    /// member's peers. ApplicationFilter maintains it.
+    std::string application;
     const std::string& own_endpoint() const { return transport_.endpoint(); }
 
     /// Closes the link to a departed member's endpoint, unless a roster member now uses it.

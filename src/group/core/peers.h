@@ -182,6 +182,9 @@ public:
     }
 
     // ---- the needs for Hellos, which HelloScheduler meets ----
+    /// The last time that a HelloReply was late, which suggests congestion (discovery_rules.h).
+    Nanos congested_at = base::long_ago;
+    Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
     /// Adds an endpoint for periodic Hellos. The first one is due immediately.
     HelloTarget& add_target(const std::string& endpoint, Nanos now, bool seed = false);
     /// Adds an endpoint that a beacon advertised, which gets no periodic Hellos. An endpoint that

@@ -57,4 +57,17 @@ std::optional<base::Nanos> WallClock::error(bool is_relative) const {
     return bound ? std::optional(std::max(*bound, measured->proven)) : std::nullopt;
 }
 
+void WallClocks::write_offset(GroupStatus& status) const {
+    const std::optional<Deviation> deviation = own().deviation();
+    status.clock_offset.reset();
+    status.clock_offset_error = {};
+    if (!deviation) return;
+    // Report the worst-case offset, because it decides whether this member may perform timed
+    // actions. With absent voters or an even number of voters, the median of their clocks is a
+    // range. If this clock is between 3 and 5 ms ahead of the median, report 5 ms.
+    const base::Nanos spread = majority_time.median.spread;
+    status.clock_offset = deviation->offset + (deviation->offset.count() < 0 ? -spread : spread);
+    status.clock_offset_error = deviation->error - spread;
+}
+
 }  // namespace quorate::group

@@ -6,10 +6,13 @@
 //   if (const auto error = wall.error(false); error && *error <= tolerance) act();
 #pragma once
 
+#include <algorithm>
 #include <optional>
 
 #include "base/majority_time.h"
 #include "io/clock.h"
+#include "quorate/events.h"
+#include "quorate/spec.h"
 
 namespace quorate::group {
 
@@ -60,6 +63,27 @@ struct WallClock {
     /// reported_error(), or Deviation::bound() if that is smaller and may_use_agreement() allows
     /// it. The result is never below Deviation::proven.
     std::optional<base::Nanos> error(bool is_relative) const;
+};
+
+/// The worker's knowledge of the voters' wall clocks. WallClockMonitor maintains it.
+struct WallClocks {
+    io::Clock& host;
+    const MemberOptions& member;
+    base::MajorityTime majority_time = {};
+    /// Requests and votes that need the majority time wait for its first measurement until this
+    /// deadline. It is `never` while no leader is known, and long_ago if there is nothing to await.
+    base::Nanos pending_until = base::never;
+    /// When this member first requested or saw a timed action. Under a seccomp filter, which might
+    /// kill the process for calling adjtimex(), the worker makes no such call before this time.
+    base::Nanos first_action_at = base::never;
+
+    void note_action(base::Nanos now) { first_action_at = std::min(first_action_at, now); }
+    bool are_used() const {
+        return member.clock == ActionClock::realtime || member.clock == ActionClock::tai;
+    }
+    WallClock own() const { return {host, member.clock, member.clock_error, majority_time}; }
+    /// Sets GroupStatus::clock_offset and its error.
+    void write_offset(GroupStatus& status) const;
 };
 
 }  // namespace quorate::group

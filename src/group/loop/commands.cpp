@@ -406,7 +406,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
             "Kind::coordinated");
         return;
     }
-    if (std::holds_alternative<io::RequestAction>(command)) context_.wall_clocks.note_action(now());
+    if (std::holds_alternative<io::RequestAction>(command))
+        action_clocks_.wall().note_action(now());
     const bool waits = !early_requests_.empty() || must_queue(command);
     // Once this member has joined, let votes and cancellations bypass `early_requests_`. They refer
     // to existing polls, so they need not wait behind a new timed action that is queued until the

@@ -76,7 +76,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                             if (context_.is_leaderless())
                                 leaderless_.remove_member(id, Departure::lost);
                         }),
-      watch_(context_, group_, peers_, sender_, failure_detector_,
+      watch_(context_, group_, peers_, sender_, failure_detector_, sizes_,
              [this](MemberId leader, raft::Term term) {
                  diagnostics_.on_raft_step();
                  return diagnostics_.elections().why_elected(leader, term);
@@ -106,7 +106,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                     }
                 }),
       armed_actions_(context_, action_clocks_, alarm, poll_recorder_, mailbox.due_actions()),
-      timekeeper_(context_, group_, group_clock_, mailbox,
+      timekeeper_(context_, group_, group_clock_, action_clocks_.wall(), mailbox,
                   [this] { armed_actions_.follow(group_clock_); }),
       client_proxy_(
           context_, group_, sender_, mailbox,
@@ -240,9 +240,7 @@ void GroupLoop::Impl::notice_lateness() {
     Nanos late = next_deadline_ < now() ? now() - next_deadline_ : Nanos{0};
     const Nanos asleep = (time.elapsed - last_turn_.elapsed) - (time.raw - last_turn_.raw);
     late += std::max(asleep, Nanos{0});
-    if (next_deadline_ <= now()) {
-        context_.lateness = {.last = late, .greatest = std::max(late, context_.lateness.greatest)};
-    }
+    if (next_deadline_ <= now()) publisher_.note_lateness(late);
     if (late < context_.timing().heartbeat) return;
     messages_.on_local_stall();
     if (group_.raft) group_.raft->stalled(time, late);
@@ -332,9 +330,16 @@ void GroupLoop::Impl::check_component_data() {
     leadership_.data().update(machine_publisher_.synced(), mirrors_.required_state());
 }
 
-std::string GroupLoop::Impl::what_it_waits_for() {
-    std::string text = waiting_for(context_, group_, peers_, watch_, joining_, missing_);
-    return text.empty() && !context_.life.is_leaving() ? leadership_.data().obstacle() : text;
+void GroupLoop::Impl::complete_status(GroupStatus& status) {
+    action_clocks_.wall().write_offset(status);
+    context_.measurements.values().clock_offset = status.clock_offset;
+    context_.measurements.values().clock_offset_error = status.clock_offset_error;
+    status.other_leader = inside_ ? std::string_view(inside_->rivals.other_leader()) : "";
+    status.keys_differ = key_comparison_.differing();
+    status.silent_peer = pair_.silent_peer();
+    status.waiting_for = waiting_for(context_, group_, peers_, watch_, joining_, missing_, status);
+    if (status.waiting_for.empty() && !context_.life.is_leaving())
+        status.waiting_for = leadership_.data().obstacle();
 }
 
 void GroupLoop::Impl::notice_leader() {
@@ -429,7 +434,7 @@ void GroupLoop::Impl::on_heartbeat() {
             group_.roster().size() <= context_.options.crowd)
             failure_detector_.suspect_disconnected_voters();
         if (const auto why = watch_.check_quorum()) {
-            group_.inheritance = inherit(context_, group_, peers_);
+            group_.inheritance = inherit(context_, group_, peers_, watch_);
             give_up(*why);
         } else if (!watch_.has_quorum() && !context_.options.spec.durable &&
                    !context_.options.spec.pair && watch_.why_overdue() &&

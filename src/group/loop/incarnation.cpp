@@ -47,7 +47,7 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
       admission(context, group, sender, failure_detector, peers, watch, sizes,
                 [&proposer](const consensus::Command& command) { proposer.propose(command); }),
       ages(context, group, peers, sender, store),
-      rivals(context, group, peers, watch, ages),
+      rivals(context, group, peers, watch, ages, sizes, clocks.wall()),
       checkpoints(context, group, peers,
                   [&proposer](consensus::Command command) {
                       return !proposer.propose(std::move(command));

@@ -239,7 +239,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     const bool carries_state = group_.inheritance.has_value();
     const bool survives = carries_state || (!context_.options.spec.durable &&
-                                            state_survives(context_, group_, peers_));
+                                            state_survives(context_, group_, peers_, watch_));
     const bool discards_state = !survives && holds_state(group_);
     const std::string line =
         "resetting the group (abandoning its incarnation): " + why +

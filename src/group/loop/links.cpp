@@ -35,7 +35,7 @@ bool Links::is_silent(MemberId id) const {
 bool Links::monitors(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
     if (group_.raft->configuration().is_large() &&
-        (group_.leader() || hellos_.is_between_leaders() || uses_hubs(context_))) {
+        (group_.leader() || hellos_.is_between_leaders() || uses_hubs(context_, peers_))) {
         return base::is_among(id, hubs_) || base::is_among(context_.self, hubs_);
     }
     // Without a leader every member monitors the voters, to detect when the group must be

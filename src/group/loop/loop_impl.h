@@ -68,8 +68,8 @@ private:
     void settle();
     void publish_machines();
     void check_component_data();
-    std::string what_it_waits_for();  ///< Returns GroupStatus::waiting_for.
-    void on_heartbeat();              ///< Runs the periodic work that needs no exact deadline.
+    void complete_status(GroupStatus& status);
+    void on_heartbeat();  ///< Runs the periodic work that needs no exact deadline.
     void notice_leader();
     void on_other_timing();
     void look_for_group();
@@ -192,9 +192,9 @@ private:
     // ---- discovery, membership and leadership ----
     Access access_{context_, peers_, sender_, transport_};
     FailureDetector failure_detector_;
+    ResizeTracker sizes_{context_, group_};
     QuorumWatch watch_;
     Leadership leadership_{context_, group_, mailbox_};
-    ResizeTracker sizes_{context_, group_};
     RetimingTracker timings_{context_, group_, hold_off_, [this] { on_other_timing(); }};
     Founding founding_;
     Joining joining_;
@@ -282,9 +282,10 @@ private:
                                       failure_detector_, watch_, mailbox_};
     MissingMembers missing_{context_, group_, peers_, watch_};
     SeatWatch seats_{context_, group_, peers_, failure_detector_, watch_};
-    StatusPublisher publisher_{context_, group_,   transport_,
-                               watch_,   seats_,   leadership_,
-                               disk_,    mailbox_, [this] { return what_it_waits_for(); }};
+    StatusPublisher publisher_{
+        context_, group_,   transport_,
+        watch_,   seats_,   leadership_,
+        disk_,    mailbox_, [this](GroupStatus& status) { complete_status(status); }};
     MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
     Links links_{context_,  group_,   peers_,      sender_, transport_, discovery_.hellos(),

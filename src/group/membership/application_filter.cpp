@@ -52,12 +52,12 @@ bool ApplicationFilter::accepts_beacon(const wire::Header& from, const wire::Bea
 }
 
 bool ApplicationFilter::is_foreign(const wire::Header& from, const wire::Introduction& self) const {
-    if (context_.application.empty()) return false;
+    if (sender_.application.empty()) return false;
     // An adopted application never separates the members of one roster. Two of them can adopt
     // different applications for a moment, and the roster then decides.
     const bool are_both_named = !is_nameless() && !self.application.empty() && !self.is_adopted;
     if (!are_both_named && group_.has(from.sender)) return false;
-    if (!self.application.empty()) return self.application != context_.application;
+    if (!self.application.empty()) return self.application != sender_.application;
     const auto foreign = foreign_incarnations_.find(from.incarnation);
     return foreign != foreign_incarnations_.end() && from.incarnation != group_.incarnation() &&
            context_.now() < foreign->second + foreign_for;
@@ -108,15 +108,15 @@ void ApplicationFilter::adopt() {
     if (chosen == named_.end()) chosen = named_.begin();
     const std::string_view application =
         chosen == named_.end() ? std::string_view() : chosen->second;
-    if (application == context_.application) return;
-    context_.application = application;
+    if (application == sender_.application) return;
+    sender_.application = application;
     foreign_incarnations_.clear();
     if (application.empty()) return;
-    context_.log_info("adopted the application " + context_.application + " of a peer",
+    context_.log_info("adopted the application " + sender_.application + " of a peer",
                       LogModule::discovery);
     // Otherwise a peer of the former application could be chosen again.
     std::erase_if(named_, [this](const auto& each) {
-        return each.second != context_.application && !group_.has(each.first);
+        return each.second != sender_.application && !group_.has(each.first);
     });
 }
 

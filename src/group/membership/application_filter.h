@@ -18,8 +18,7 @@ namespace quorate::group {
 
 class ApplicationFilter {
 public:
-    ApplicationFilter(Context& context, const GroupState& group, Peers& peers,
-                      const FrameSender& sender)
+    ApplicationFilter(Context& context, const GroupState& group, Peers& peers, FrameSender& sender)
         : context_(context), group_(group), peers_(peers), sender_(sender) {}
 
     /// Returns false if `frame` must be dropped, because its sender belongs or may belong to
@@ -28,7 +27,7 @@ public:
     /// Like accepts(), for a datagram. It never makes this member adopt an application, and is not
     /// remembered if the group uses keys.
     bool accepts_beacon(const wire::Header& from, const wire::Beacon& beacon);
-    /// Updates Context::application of a nameless member, whose named peers may have gone.
+    /// Updates FrameSender::application of a nameless member, whose named peers may have gone.
     void refresh();
 
 private:
@@ -41,7 +40,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    const FrameSender& sender_;
+    FrameSender& sender_;
     /// The applications of a nameless member's named peers. refresh() drops those that are neither
     /// in the roster nor alive in the peer table, which bounds the size.
     std::map<MemberId, std::string> named_;

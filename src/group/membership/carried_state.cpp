@@ -44,7 +44,8 @@ bool other_voters_left_cleanly(const Context& context, const GroupState& group,
     });
 }
 
-bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers,
+                    const QuorumWatch& watch) {
     // If a peer offers its registry to the next incarnation, this member offers its own too, so
     // that the more recent one survives.
     //
@@ -57,24 +58,24 @@ bool state_survives(const Context& context, const GroupState& group, const Peers
                (!theirs.incarnation || *theirs.inheritance < log_end_of(group)) &&
                answers(context, peers, each.second);
     };
-    return context.options.member.keep_state_on_reset || context.has_waited_long ||
+    return context.options.member.keep_state_on_reset || watch.has_waited_long() ||
            !majority_has_crashed(group, peers) || std::ranges::any_of(peers.all(), offers);
 }
 
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
-                                             const Peers& peers) {
+                                             const Peers& peers, const QuorumWatch& watch) {
     const bool founds = context.options.member.role == Role::member && !context.life.is_leaving() &&
                         !context.life.only_joins();
     if (!founds || context.options.spec.durable) return std::nullopt;
     if (group.inheritance) return group.inheritance->as_of;
-    if (!group.raft || !holds_state(group) || !state_survives(context, group, peers))
+    if (!group.raft || !holds_state(group) || !state_survives(context, group, peers, watch))
         return std::nullopt;
     return log_end_of(group);
 }
 
 std::optional<CarriedState> inherit(const Context& context, const GroupState& group,
-                                    const Peers& peers) {
-    const auto claim = carry_over_claim(context, group, peers);
+                                    const Peers& peers, const QuorumWatch& watch) {
+    const auto claim = carry_over_claim(context, group, peers, watch);
     if (!claim || group.inheritance) return group.inheritance;
     consensus::StateMachine machine = *group.machine;
     machine.record_registry_into(nullptr);

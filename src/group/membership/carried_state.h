@@ -8,9 +8,7 @@
 
 #include <optional>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "group/core/peers.h"
+#include "group/membership/quorum_watch.h"
 
 namespace quorate::group {
 
@@ -33,18 +31,19 @@ bool other_voters_left_cleanly(const Context& context, const GroupState& group, 
 /// - This member has had no quorum for refound_after.
 /// - A peer offers to carry over its own copy of the registry, which may be older.
 /// This member must be in an incarnation.
-bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers,
+                    const QuorumWatch& watch);
 
 /// Returns the version of the registry that this member offers to the next incarnation, or nullopt
 /// if it offers none. The version is the epoch, term and index of this member's last log entry. The
 /// member with the highest version founds the next incarnation.
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
-                                             const Peers& peers);
+                                             const Peers& peers, const QuorumWatch& watch);
 
 /// Returns the state to carry over when this member abandons its incarnation, or nullopt if there
 /// is none. This member must be in an incarnation.
 std::optional<CarriedState> inherit(const Context& context, const GroupState& group,
-                                    const Peers& peers);
+                                    const Peers& peers, const QuorumWatch& watch);
 
 /// Returns whether `peer` should found the next incarnation instead of this member, because it
 /// carries over a more up-to-date registry. The smaller id wins a tie. This member must not be in

@@ -29,8 +29,8 @@ inline bool has_many_peers(const Context& context, const Peers& peers) {
 /// Returns whether a HelloReply was late within the last 10 * election_max; `longer` extends that
 /// window. A late reply suggests that the Hellos themselves are congesting the network. This member
 /// then behaves as in a large group: it sends fewer Hellos, and lists fewer peers in each.
-inline bool is_congested(const Context& context, Nanos longer = {}) {
-    return context.now() < context.congested_at + 10 * context.timing().election_max + longer;
+inline bool is_congested(const Context& context, const Peers& peers, Nanos longer = {}) {
+    return context.now() < peers.congested_at + 10 * context.timing().election_max + longer;
 }
 
 /// Returns the interval at which a member sends about one Hello per heartbeat in total. It is
@@ -51,7 +51,7 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
     const Timing& timing = context.timing();
     const Nanos for_all = timing.heartbeat * peers.peer_count();
     if (in_a_crowd(context, peers) ||
-        (peers.peer_count() > 2 && is_congested(context, longer_congestion)))
+        (peers.peer_count() > 2 && is_congested(context, peers, longer_congestion)))
         return throttled_hello_interval(context, peers);
     return std::max<Nanos>(timing.heartbeat, std::min<Nanos>(for_all / 2, timing.election_min / 3));
 }

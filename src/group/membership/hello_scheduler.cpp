@@ -61,7 +61,7 @@ Nanos HelloScheduler::interval_of(const HelloTarget& target) const {
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     // No founding needs fresh replies now, and Hellos could take half of a thin link.
     if (awaits_admission_) return std::max<Nanos>(beat, context_.timing().peer_timeout / 2);
-    if (uses_hubs(context_)) {
+    if (uses_hubs(context_, peers_)) {
         // All members send Hellos to the same few hubs. `pause` is long enough not to flood the
         // hubs, but short enough not to delay the founding.
         const Nanos timeout = context_.timing().election_min;
@@ -131,7 +131,7 @@ void HelloScheduler::share_founders() {
         // The members of a large group must not all connect to each other. Only the peer with the
         // smallest id gets all endpoints, because it may be the founder. The others get the hubs'.
         const bool is_smallest = !hubs.empty() && hubs.front().id == target.owner;
-        std::span rest(uses_hubs(context_) && !is_smallest ? hubs : all);
+        std::span rest(uses_hubs(context_, peers_) && !is_smallest ? hubs : all);
         wire::Hello hello = prepare(target);
         while (!rest.empty()) {
             const auto batch = rest.first(std::min(rest.size(), contacts_in_a_frame));
@@ -165,7 +165,8 @@ bool HelloScheduler::dial(const std::string& endpoint, const base::PublicKey& ke
     if (!target.hinted || context_.now() < target.sent_at + 2 * context_.timing().heartbeat)
         return true;
     // Contact lists supply the remaining peers of a large group.
-    if ((in_a_crowd(context_, peers_) || uses_hubs(context_)) && context_.now() < next_dial_at())
+    if ((in_a_crowd(context_, peers_) || uses_hubs(context_, peers_)) &&
+        context_.now() < next_dial_at())
         return false;
     dialled_at_ = context_.now();
     transport_.knock(endpoint, key, wire::encode(sender_.frame_to({}, prepare(target))));
@@ -202,7 +203,8 @@ void HelloScheduler::on_hello(MemberId id, const std::string& endpoint) {
         Nanos timeout = known->owner == id ? greeting_beat(context_, peers_) : heartbeat / 4;
         // Late replies never count, so two peers could answer each other's Hellos with more Hellos
         // for ever, and keep their link full.
-        if (is_congested(context_)) timeout = std::max(timeout, late_peer_heartbeats * heartbeat);
+        if (is_congested(context_, peers_))
+            timeout = std::max(timeout, late_peer_heartbeats * heartbeat);
         peers_.request_reply(endpoint, context_.now(), context_.now() - timeout);
     }
     end_backoff(*known);
@@ -216,7 +218,7 @@ void HelloScheduler::on_reply(MemberId id, HelloTarget& target, std::uint64_t no
     const Nanos asked_at = target.asked_at(nonce);
     if (was_answered && asked_at >= context_.stall_ended_at &&
         context_.now() - asked_at > context_.timing().election_min / 2)
-        context_.congested_at = context_.now();
+        peers_.congested_at = context_.now();
     std::erase_if(target.hellos, [&](const HelloTarget::Sent& sent) { return sent.at < asked_at; });
     end_backoff(target);
     target.owner = id;
@@ -227,7 +229,7 @@ void HelloScheduler::on_late_reply(MemberId id, const std::string& endpoint) {
     HelloTarget* target = peers_.find_target(endpoint);
     if (target == nullptr || (peer != nullptr && answers(context_, peers_, *peer))) return;
     if (in_a_crowd(context_, peers_)) return;  // Hellos are already rare
-    context_.congested_at = context_.now();
+    peers_.congested_at = context_.now();
     target->next_at = std::max(
         target->next_at, target->sent_at + late_peer_heartbeats * context_.timing().heartbeat);
 }

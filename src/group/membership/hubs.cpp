@@ -34,7 +34,7 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
     return hubs;
 }
 
-void prolong_use_of_hubs(Context& context, bool has_committed) {
+void prolong_use_of_hubs(const Context& context, Peers& peers, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
     // Stop using hubs before refound_after expires. To found the group again at that time, this
@@ -42,7 +42,7 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     // Until the first commit, a large group keeps using hubs for longer. A slow startup is probably
     // due to overload, which all-to-all connections would worsen.
-    context.uses_hubs_until =
+    peers.uses_hubs_until =
         context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);
 }
 

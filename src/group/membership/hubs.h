@@ -23,13 +23,13 @@ using Hubs = std::array<MemberId, raft::first_successors + 1>;
 Hubs hubs_of(const std::vector<MemberRecord>& roster);
 
 /// Returns whether this member currently contacts only its seeds and the hubs.
-inline bool uses_hubs(const Context& context) {
+inline bool uses_hubs(const Context& context, const Peers& peers) {
     return context.options.spec.size > context.options.crowd && !context.is_leaderless() &&
-           context.now() < context.uses_hubs_until;
+           context.now() < peers.uses_hubs_until;
 }
 
 /// Extends the period in which uses_hubs() returns true. Call it when the group makes progress.
-void prolong_use_of_hubs(Context& context, bool has_committed);
+void prolong_use_of_hubs(const Context& context, Peers& peers, bool has_committed);
 
 /// Returns the factor by which to lengthen the interval between Hellos to `id`; 1 keeps the normal
 /// interval. Frequent Hellos to the hub with the smallest id are enough, because its replies

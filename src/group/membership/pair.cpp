@@ -138,8 +138,8 @@ void Pair::update_silent_peer(bool is_disk_full) {
         (silent_since() + context_.timing().election_max <= context_.now() || is_mute(*peer)) &&
         holds_every_write();
     const std::string_view name = is_silent ? peer->intro.name : std::string_view();
-    if (name == context_.silent_peer) return;
-    context_.silent_peer = name;
+    if (name == silent_peer_) return;
+    silent_peer_ = name;
     context_.status_changed();
 }
 
@@ -192,7 +192,7 @@ void Pair::finish(const std::optional<Error>& error) {
 }
 
 void Pair::left() {
-    context_.silent_peer.clear();
+    silent_peer_.clear();
     configured_at_ = base::never;
     ignored_at_ = base::long_ago;
     if (!pending_) return;

@@ -34,8 +34,9 @@ public:
 
     /// Implements Group::continue_alone(). Calls `done` exactly once, possibly before it returns.
     void continue_alone(Completion done);
-    /// Advances the pending requests, and updates Context::silent_peer.
+    /// Advances the pending requests, and updates silent_peer().
     void on_turn(bool is_disk_full);
+    const std::string& silent_peer() const { return silent_peer_; }  ///< See GroupStatus.
     /// Completes the pending requests if this member has continued and holds Raft's lease.
     void complete_requests();
     Nanos next_deadline() const;
@@ -102,6 +103,7 @@ private:
     /// The endpoint of the voter that continue_alone() removed, until the pair has two voters
     /// again. It gets periodic Hellos, because that member may have continued too.
     std::string replaced_endpoint_;
+    std::string silent_peer_;
     MemberId reported_rival_;  ///< The last rival for which Split was posted.
 };
 

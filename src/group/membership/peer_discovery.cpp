@@ -140,8 +140,8 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     // While new peers keep appearing, or a peer has a quorum, the group's startup is making
     // progress. So postpone the fallback from the hubs to contacting all members.
     const bool is_growing = (!target->answered || reply.standing.quorum) &&
-                            !context_.life.was_in_incarnation() && uses_hubs(context_);
-    if (is_growing) prolong_use_of_hubs(context_, false);
+                            !context_.life.was_in_incarnation() && uses_hubs(context_, peers_);
+    if (is_growing) prolong_use_of_hubs(context_, peers_, false);
     hellos_.on_reply(from.sender, *target, reply.nonce);
     introduce(from, reply.self);
     peers_.add_target(reply.self.endpoint, context_.now());

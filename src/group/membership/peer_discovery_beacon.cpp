@@ -12,7 +12,7 @@ namespace quorate::group {
 Nanos PeerDiscovery::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
     // Unlike peer_count(), targets() includes the endpoints that are known only from beacons.
-    const bool hears_few = peers_.targets().size() <= crowd && !uses_hubs(context_);
+    const bool hears_few = peers_.targets().size() <= crowd && !uses_hubs(context_, peers_);
     if (!hellos_.is_settled() && hears_few) return 2 * context_.timing().heartbeat;
     const std::size_t peer_count = std::max(peers_.peer_count(), group_.roster().size());
     return std::clamp<Nanos>(HelloScheduler::resting_interval * peer_count / crowd,
@@ -34,7 +34,7 @@ void PeerDiscovery::announce() {
     beacon.self.name = context_.options.name;
     beacon.self.endpoint = sender_.own_endpoint();
     beacon.self.role = context_.options.member.role;
-    beacon.self.application = context_.application;
+    beacon.self.application = sender_.application;
     beacon.self.is_adopted = context_.options.member.application.empty();
     write_standing(beacon.standing);
     beacon.key = transport_.key();
@@ -86,12 +86,12 @@ void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& b
                                     from.sender == context_.self;
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
-    if (stranger && uses_hubs(context_) && !hellos_.reaches_leader() &&
+    if (stranger && uses_hubs(context_, peers_) && !hellos_.reaches_leader() &&
         !reports_new_endpoint(from, beacon.self) &&
         !is_worth_contacting(context_, peers_, from.sender, beacon))
         return;
     if (hellos_.dial(endpoint_to_dial(from.sender, beacon), beacon.key)) return;
-    if (uses_hubs(context_) && !group_.raft &&
+    if (uses_hubs(context_, peers_) && !group_.raft &&
         (!deferred_beacon_ || from.sender < deferred_beacon_->first.sender))
         deferred_beacon_.emplace(from, beacon);
 }

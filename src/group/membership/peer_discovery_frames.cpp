@@ -20,7 +20,7 @@ constexpr std::size_t contacts_among_members = 2;
 /// Returns whether to list only a few contacts (addresses of other peers) per frame. With full
 /// lists, the traffic grows with the cube of the number of members.
 bool sends_few_contacts(const Context& context, const Peers& peers) {
-    return has_many_peers(context, peers) || is_congested(context);
+    return has_many_peers(context, peers) || is_congested(context, peers);
 }
 
 /// Appends to `contacts` each voter that has not recently replied to this member's Hellos.
@@ -77,7 +77,7 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
             static_cast<std::uint32_t>(std::clamp<std::int64_t>(uptime, 1, UINT32_MAX));
     }
     standing.inheritance =
-        watch_.has_quorum() ? std::nullopt : carry_over_claim(context_, group_, peers_);
+        watch_.has_quorum() ? std::nullopt : carry_over_claim(context_, group_, peers_, watch_);
     if (!group_.raft) return;
     const auto& growing = group_.machine->growing();
     standing.other_size = growing ? growing->size : 0;
@@ -138,7 +138,7 @@ std::vector<wire::Contact> PeerDiscovery::contacts_for(MemberId to) {
         return some_of(group_.members_met,
                        group_.has(to) ? contacts_among_members : contacts_in_a_frame);
     }
-    if (uses_hubs(context_)) return hub_contacts(context_, peers_);
+    if (uses_hubs(context_, peers_)) return hub_contacts(context_, peers_);
     const Nanos fresh = fresh_for(context_, peers_);
     if (!sends_few_contacts(context_, peers_) || !to) {
         return peers_.contacts(context_.now(), fresh, contacts_in_a_frame);
@@ -206,7 +206,7 @@ void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
 /// `is_new` is true if `hello` is the first introduction of its sender.
 void PeerDiscovery::send_reply(const wire::Header& from, const wire::Hello& hello, bool is_new) {
     wire::HelloReply reply = reply_to(hello);
-    if (group_.raft && uses_hubs(context_)) {
+    if (group_.raft && uses_hubs(context_, peers_)) {
         reply.contacts = hubs_and_leader();
     } else if (group_.raft && !hellos_.is_settled() && !is_new &&
                from.incarnation == group_.incarnation() && group_.has(from.sender) &&
@@ -222,7 +222,7 @@ void PeerDiscovery::send_reply(const wire::Header& from, const wire::Hello& hell
     } else {
         reply.contacts = contacts_for(hello.contacts.empty() ? MemberId{} : from.sender);
         if (hello.standing.incarnation &&
-            (sends_few_contacts(context_, peers_) || uses_hubs(context_))) {
+            (sends_few_contacts(context_, peers_) || uses_hubs(context_, peers_))) {
             add_reached_contacts(context_, peers_, hello.contacts, reply.contacts);
         }
     }

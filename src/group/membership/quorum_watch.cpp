@@ -48,15 +48,14 @@ bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos
 }  // namespace
 
 void QuorumWatch::entered() {
-    prolong_use_of_hubs(context_, false);
+    prolong_use_of_hubs(context_, peers_, false);
     seen_.has_quorum = true;
     seen_.quorum_at = seen_.leader_heard_at = seen_.listening_since = context_.now();
 }
 
 void QuorumWatch::left() {
-    context_.uses_hubs_until = base::long_ago;
+    peers_.uses_hubs_until = base::long_ago;
     seen_ = {};
-    context_.has_waited_long = false;
 }
 
 bool QuorumWatch::begins_to_lead() {
@@ -194,7 +193,7 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (peer == nullptr) return false;
     if (seen_.is_presumed) return answers(context_, peers_, *peer);
     // In a large or congested group, Hellos are rare, so allow a longer silence.
-    const Nanos between_hellos = in_a_crowd(context_, peers_) || is_congested(context_)
+    const Nanos between_hellos = in_a_crowd(context_, peers_) || is_congested(context_, peers_)
                                      ? 2 * greeting_beat(context_, peers_)
                                      : Nanos{};
     return peer->heard_at + 2 * election_max + between_hellos >= context_.now();
@@ -232,7 +231,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (seen_.has_quorum) seen_.quorum_at = context_.now();
     if (!is_led()) seen_.is_presumed = false;
     const auto& refound_after = context_.options.spec.refound_after;
-    context_.has_waited_long = refound_after && seen_.quorum_at + *refound_after < context_.now();
+    seen_.has_waited_long = refound_after && seen_.quorum_at + *refound_after < context_.now();
     check_cut_off();
     check_use_of_hubs();
     if (has_usable_quorum() != had) {
@@ -258,8 +257,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
 /// Keeps using only the hubs while there is a leader or an ordinary election. Falls back to
 /// contacting all members if the quorum is lost and members have restarted, moved or died.
 void QuorumWatch::check_use_of_hubs() {
-    if (is_led() && group_.leader()) return prolong_use_of_hubs(context_, true);
-    if (!uses_hubs(context_) || seen_.has_quorum || group_.raft->commit_index() == 0) return;
+    if (is_led() && group_.leader()) return prolong_use_of_hubs(context_, peers_, true);
+    if (!uses_hubs(context_, peers_) || seen_.has_quorum || group_.raft->commit_index() == 0)
+        return;
     const MemberRecord* own = group_.find(context_.self);
     const auto has_restarted = [this](const auto& each) {
         return answers(context_, peers_, each.second) &&
@@ -270,13 +270,14 @@ void QuorumWatch::check_use_of_hubs() {
     if ((own != nullptr && own->endpoint != sender_.own_endpoint()) ||
         std::ranges::count_if(group_.raft->configuration().voters, is_dead) > 1 ||
         std::ranges::any_of(peers_.all(), has_restarted))
-        context_.uses_hubs_until = base::long_ago;
+        peers_.uses_hubs_until = base::long_ago;
 }
 
 void QuorumWatch::greet_members() {
     const Hubs hubs = hubs_of(group_.roster());
     for (const auto& [id, peer] : peers_.all()) {
-        if (!group_.counts(id) || (uses_hubs(context_) && !base::is_among(id, hubs))) continue;
+        if (!group_.counts(id) || (uses_hubs(context_, peers_) && !base::is_among(id, hubs)))
+            continue;
         const std::string& endpoint = sender_.endpoint_of(id);
         if (!endpoint.empty()) peers_.add_target(endpoint, context_.now());
     }
@@ -299,7 +300,7 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     // registry. They wait for this member to propose. So if they are a majority and this
     // incarnation has no quorum, abandon it at once.
     if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
-        carry_over_claim(context_, group_, peers_)) {
+        carry_over_claim(context_, group_, peers_, *this)) {
         return "a majority of the members has restarted";
     }
     std::optional<std::string> why = why_overdue();
@@ -415,7 +416,7 @@ bool QuorumWatch::can_be_replaced() const {
     // Also try the size from this member's options if it exceeds the stored size. The operator may
     // have raised it, and peers may be waiting to found with the larger size.
     return can_replace_it(spec.size) ||
-           (context_.configured_size > spec.size && can_replace_it(context_.configured_size));
+           (sizes_.configured() > spec.size && can_replace_it(sizes_.configured()));
 }
 
 bool QuorumWatch::is_empty() const {

@@ -18,6 +18,7 @@
 
 #include "group/core/context.h"
 #include "group/membership/failure_detector.h"
+#include "group/reconfiguration/resize_tracker.h"
 
 namespace quorate::group {
 
@@ -25,12 +26,14 @@ class QuorumWatch {
 public:
     using WhyElected = std::function<ElectionTrigger(MemberId leader, raft::Term term)>;
     QuorumWatch(Context& context, const GroupState& group, Peers& peers, const FrameSender& sender,
-                const FailureDetector& failure_detector, WhyElected why_elected)
+                const FailureDetector& failure_detector, const ResizeTracker& sizes,
+                WhyElected why_elected)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
           failure_detector_(failure_detector),
+          sizes_(sizes),
           why_elected_(std::move(why_elected)) {}
 
     /// Schedules periodic Hellos to this incarnation's members, even to those that have long been
@@ -99,6 +102,8 @@ public:
     /// for refound_after, or a quorum is impossible. Returns nullopt if this member should keep
     /// waiting, or if refound_after is unset.
     std::optional<std::string> why_overdue() const;
+    /// Returns whether this member has been without a quorum for longer than refound_after.
+    bool has_waited_long() const { return seen_.has_waited_long; }
     /// Returns whether enough members for a founding have been available throughout the last
     /// `time`.
     bool has_had_founders_for(Nanos time) const {
@@ -137,6 +142,7 @@ private:
     Peers& peers_;
     const FrameSender& sender_;
     const FailureDetector& failure_detector_;
+    const ResizeTracker& sizes_;
     WhyElected why_elected_;
     /// State that is reset when this member leaves its incarnation.
     struct Seen {
@@ -157,6 +163,7 @@ private:
         /// to found a new incarnation (Founders::suffice).
         Nanos founders_since = base::never;
         Nanos founders_at{};
+        bool has_waited_long = false;
         bool logged_wait = false;
         bool is_cut_off = false;
         /// When this member entered the incarnation, or resumed after a stall.

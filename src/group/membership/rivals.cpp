@@ -103,20 +103,20 @@ void Rivals::report_split(IncarnationId rival) {
 /// Reports `holder` as `other_leader` until it stops replying. Does nothing while another lease
 /// holder is reported.
 void Rivals::note_other_leader(MemberId id, const Peer& holder) {
-    if (!context_.other_leader.empty() && id != other_leader_) return;
-    if (context_.other_leader.empty() && group_.leader()) {
+    if (!other_leader_.empty() && id != other_leader_id_) return;
+    if (other_leader_.empty() && group_.leader()) {
         context_.log_warning(name_and_endpoint(holder) +
                              " holds the lease of another group with this name");
     }
-    other_leader_ = id;
+    other_leader_id_ = id;
     other_leader_at_ = context_.now();
     show_other_leader(name_and_endpoint(holder));
 }
 
 void Rivals::show_other_leader(std::string leader) {
-    if (leader == context_.other_leader) return;
+    if (leader == other_leader_) return;
     context_.measurements.values().other_leader = !leader.empty();
-    context_.other_leader = std::move(leader);
+    other_leader_ = std::move(leader);
     context_.status_changed();
 }
 
@@ -126,7 +126,7 @@ wire::Seniority Rivals::own_seniority() const {
             .led_for = ages_.led_for(),
             .size = size,
             .versions = roster_versions(),
-            .grows = group_.machine->growing() || context_.configured_size > size};
+            .grows = group_.machine->growing() || sizes_.configured() > size};
 }
 
 /// Returns the fields that rank() reads.
@@ -406,7 +406,7 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
     // The new epoch must put this incarnation's fencing tokens above the rival's. A lock's token is
     // (epoch * constant) + log index. So the rival's epoch plus 1 may be too small if the rival's
     // log is much longer. Use the wall clock (in seconds), which normally gives a larger increase.
-    const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
+    const Nanos own_offset = wall_clocks_.own().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);
     context_.log_info("raising the epoch to " + std::to_string(epoch) +

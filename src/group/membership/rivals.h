@@ -14,6 +14,7 @@
 #include <set>
 #include <string>
 
+#include "group/core/wall_clock.h"
 #include "group/membership/age_tracker.h"
 #include "group/membership/quorum_watch.h"
 #include "group/membership/ranking.h"
@@ -47,8 +48,14 @@ struct Defeat {
 class Rivals {
 public:
     Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch,
-           const AgeTracker& ages)
-        : context_(context), group_(group), peers_(peers), watch_(watch), ages_(ages) {}
+           const AgeTracker& ages, const ResizeTracker& sizes, const WallClocks& wall_clocks)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          watch_(watch),
+          ages_(ages),
+          sizes_(sizes),
+          wall_clocks_(wall_clocks) {}
     ~Rivals() { show_other_leader({}); }
     Rivals(const Rivals&) = delete;
     Rivals& operator=(const Rivals&) = delete;
@@ -57,6 +64,7 @@ public:
     /// `asked_at`, and `timing` is the rival's. Returns nullopt if this member stays.
     std::optional<Defeat> meet(const wire::Header& from, const Peer& peer, Nanos asked_at,
                                const Timing& timing);
+    const std::string& other_leader() const { return other_leader_; }  ///< See GroupStatus.
     /// Returns the Seniority to send to a member of the incarnation `receiver`, which may be empty.
     wire::Seniority seniority_for(IncarnationId receiver);
     /// Returns whether leaving the incarnation would discard committed data in the data directory.
@@ -121,6 +129,8 @@ private:
     Peers& peers_;
     const QuorumWatch& watch_;
     const AgeTracker& ages_;
+    const ResizeTracker& sizes_;
+    const WallClocks& wall_clocks_;
     std::map<IncarnationId, Contest> contests_;
     /// When the oldest of `contests_` began, or `never`. The leader needs a later reply from each
     /// roster member, which shows that member's version and the ages that it knows.
@@ -130,8 +140,9 @@ private:
     /// both leaders persist, the group has split (see has_coexisted_with()).
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
-    /// The member that Context::other_leader names, and the time of its last reply with a lease.
-    MemberId other_leader_;
+    /// The member that other_leader() names, and the time of its last reply with a lease.
+    std::string other_leader_;
+    MemberId other_leader_id_;
     Nanos other_leader_at_ = base::long_ago;
     /// The highest epoch of a rival that this incarnation's epoch must exceed; 0 if there is none.
     std::uint64_t rival_epoch_ = 0;

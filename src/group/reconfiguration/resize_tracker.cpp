@@ -10,17 +10,17 @@ void ResizeTracker::entered() {
     // outdated size. In that case, save the size that this member was admitted with before adopting
     // the snapshot's size.
     inside_.came_with = group_.has(context_.self) ? 0 : context_.options.spec.size;
-    context_.set_size(group_.machine->spec().size);
+    context_.options.spec.size = group_.machine->spec().size;
     former_.reset();
 }
 
 void ResizeTracker::restored() {
-    context_.set_size(group_.machine->spec().size);
+    context_.options.spec.size = group_.machine->spec().size;
     if (group_.has(context_.self)) inside_.came_with = 0;
 }
 
 void ResizeTracker::agreed(std::uint32_t size) {
-    context_.set_size(size);
+    context_.options.spec.size = size;
     inside_.finish_again_at = base::long_ago;
     context_.membership_changed();
     context_.log_info("group size is now " + std::to_string(size));
@@ -86,20 +86,20 @@ void ResizeTracker::keep_largest_size() {
     // that case, start from the size that it was admitted with.
     const std::uint32_t came_with = std::exchange(inside_, {}).came_with;
     const bool newcomer = came_with != 0;
-    if (newcomer) context_.set_size(came_with);
+    if (newcomer) context_.options.spec.size = came_with;
     const std::uint32_t known = newcomer ? largest_behind_own_join() : largest_known();
     if (known > context_.options.spec.size) adopt_greater(known);
 }
 
 void ResizeTracker::adopt_greater(std::uint32_t size) {
     former_ = context_.options.spec.size;
-    context_.set_size(size);
+    context_.options.spec.size = size;
 }
 
 void ResizeTracker::consider_greater(const wire::HelloReply& reply) {
     const std::uint32_t size = context_.options.spec.size;
     if (group_.raft || reply.standing.incarnation) return;
-    if (reply.standing.other_size != size && reply.spec.size != context_.configured_size) return;
+    if (reply.standing.other_size != size && reply.spec.size != configured_) return;
     if (reply.spec.size <= size || former_) return;
     adopt_greater(reply.spec.size);
     context_.status_changed();
@@ -112,9 +112,9 @@ void ResizeTracker::consider_former(MemberId from, const wire::HelloReply& reply
     // then admits only newcomers that have that size.
     const std::uint32_t size = std::max(reply.spec.size, theirs.other_size);
     if (group_.raft || size == context_.options.spec.size) return;
-    if (size != former_ && size != context_.configured_size) return;
+    if (size != former_ && size != configured_) return;
     if (!theirs.quorum || !theirs.lease || theirs.leader != from) return;
-    context_.set_size(size);
+    context_.options.spec.size = size;
     former_.reset();
     context_.status_changed();
     context_.log_info("reverted to group size " + std::to_string(size) +

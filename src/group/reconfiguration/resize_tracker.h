@@ -10,6 +10,7 @@
 
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
@@ -34,12 +35,12 @@ public:
     ResizeTracker(Context& context, const GroupState& group) : context_(context), group_(group) {}
 
     // ---- in an incarnation ----
-    /// Adopts the size that a restarted durable member has read from its data directory, and saves
-    /// the size from its options in Context::configured_size.
+    /// Adopts the size that a restarted durable member has read from its data directory.
     void came_back(std::uint32_t size) {
-        context_.configured_size = context_.options.spec.size;
-        context_.set_size(size);
+        configured_ = std::exchange(context_.options.spec.size, size);
     }
+    /// Returns the size from the options that came_back() has replaced, or 0 before that call.
+    std::uint32_t configured() const { return configured_; }
     void entered();
     /// Adopts the size from a snapshot that was just installed.
     void restored();
@@ -61,14 +62,14 @@ public:
     // ---- outside an incarnation, based on HelloReplies ----
     /// Adopts the peer's size if it is larger and neither member is in an incarnation, because
     /// members with different sizes cannot found a group together. The peer must have grown from
-    /// this member's current size, or have the size in Context::configured_size. Does nothing if
+    /// this member's current size, or have the size in configured(). Does nothing if
     /// other() is already nonzero.
     void consider_greater(const wire::HelloReply& reply);
     /// Switches to the size that the sender's group requires of newcomers, so that this member can
     /// join it. The sender must be a leader that holds a lease, and the size must be one that this
     /// member had earlier:
     /// - other(), the size before a growth that may never have taken effect, or
-    /// - Context::configured_size, which recovery replaced with the size in the data directory.
+    /// - configured(), which recovery replaced with the size in the data directory.
     void consider_former(MemberId from, const wire::HelloReply& reply);
     /// Returns this member's previous size if it has adopted a larger size that the group may never
     /// have agreed on. Returns 0 otherwise, and always in an incarnation.
@@ -93,6 +94,7 @@ private:
     /// This member's size before adopt_greater() raised it. Cleared when the member enters an
     /// incarnation, or adopts the size that a leader requires.
     std::optional<std::uint32_t> former_;
+    std::uint32_t configured_ = 0;
 };
 
 }  // namespace quorate::group

@@ -25,9 +25,9 @@ void KeyComparison::on_heartbeat() {
     }
     for (std::size_t i = 0; i < std::min<std::size_t>(due.size(), context_.options.crowd); ++i)
         peers_.request_reply(sender_.endpoint_of(due[hellos_++ % due.size()]), now);
-    if (names == context_.keys_differ) return;
+    if (names == differing_) return;
     context_.measurements.values().keys_differ = static_cast<std::uint32_t>(names.size());
-    context_.keys_differ = std::move(names);
+    differing_ = std::move(names);
     context_.status_changed();
 }
 

@@ -25,8 +25,9 @@ public:
           transport_(transport),
           monitors_(std::move(monitors)) {}
 
-    /// Updates Context::keys_differ and schedules Hellos, at most once a second.
+    /// Updates differing() and schedules Hellos, at most once a second.
     void on_heartbeat();
+    const std::vector<std::string>& differing() const { return differing_; }
 
 private:
     Context& context_;
@@ -35,6 +36,7 @@ private:
     const FrameSender& sender_;
     const io::Transport& transport_;
     const std::function<bool(MemberId)> monitors_;
+    std::vector<std::string> differing_;
     std::uint64_t digest_ = 0;
     Nanos changed_at_{};  ///< when this object first saw `digest_`
     Nanos check_at_ = base::long_ago;

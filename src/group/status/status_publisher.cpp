@@ -36,7 +36,7 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.size = context_.options.spec.size;
     status.timing = context_.timing();
     status.beacon_problem = transport_.beacon_problem();
-    status.loop_lateness = context_.lateness;
+    status.loop_lateness = lateness_;
     status.state = state_of(context_, group_);
     status.leader = group_.leader();
     status.term = group_.term();
@@ -47,25 +47,9 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.lease = context_.time.elapsed < leadership_.lease_until();
     status.disk_full = disk_.is_full();
     status.disk_stalled = disk_.is_stalled();
-    const std::optional<Deviation> deviation = context_.wall_clock().deviation();
-    status.clock_offset.reset();
-    status.clock_offset_error = {};
-    if (deviation) {
-        // Report the worst-case offset, because it decides whether this member may perform timed
-        // actions. With absent voters or an even number of voters, the median of their clocks is a
-        // range. If this clock is between 3 and 5 ms ahead of the median, report 5 ms.
-        const Nanos spread = context_.wall_clocks.majority_time.median.spread;
-        status.clock_offset = deviation->offset + (deviation->offset < Nanos{} ? -spread : spread);
-        status.clock_offset_error = deviation->error - spread;
-    }
-    context_.measurements.values().clock_offset = status.clock_offset;
-    context_.measurements.values().clock_offset_error = status.clock_offset_error;
     status.join_problem = context_.join_problem;
-    status.waiting_for = waiting_for_();
-    status.other_leader = context_.other_leader;
-    status.keys_differ = context_.keys_differ;
     status.pair = context_.options.spec.pair;
-    status.silent_peer = context_.silent_peer;
+    complete_(status);
     status.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
     status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();
@@ -141,7 +125,7 @@ void StatusPublisher::notice_other_token() {
 
 void StatusPublisher::show() {
     context_.status_shown();
-    mailbox_.publish_lateness(context_.lateness);
+    mailbox_.publish_lateness(lateness_);
     std::swap(shown_, former_);
     write(shown_);
     // These fields change constantly and are published separately, so exclude them from the

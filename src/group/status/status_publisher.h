@@ -28,7 +28,7 @@ public:
     StatusPublisher(Context& context, const GroupState& group, const io::Transport& transport,
                     const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
                     const DiskWatch& disk, io::Mailbox& mailbox,
-                    std::function<std::string()> waiting_for)
+                    std::function<void(GroupStatus&)> complete)
         : context_(context),
           group_(group),
           transport_(transport),
@@ -37,7 +37,7 @@ public:
           leadership_(leadership),
           disk_(disk),
           mailbox_(mailbox),
-          waiting_for_(std::move(waiting_for)) {}
+          complete_(std::move(complete)) {}
 
     GroupStatus status() const;
     /// Overwrites `status` in place, so that its vectors and strings reuse their memory.
@@ -45,6 +45,10 @@ public:
     /// Returns the registry's tree as the component sees it after the next publish().
     const registry::Tree& current_registry() const;
     void publish();
+    /// Records that a loop iteration began `late` after its deadline.
+    void note_lateness(Nanos late) {
+        lateness_ = {.last = late, .greatest = std::max(late, lateness_.greatest)};
+    }
     /// Publishes only the registry.
     void show_registry();
     /// Updates the number of tolerable failures if this member leads and its log has a new
@@ -66,8 +70,9 @@ private:
     Leadership& leadership_;
     const DiskWatch& disk_;
     io::Mailbox& mailbox_;
-    std::function<std::string()> waiting_for_;  ///< Returns GroupStatus::waiting_for.
-    GroupStatus shown_;                         ///< The most recently computed status.
+    std::function<void(GroupStatus&)> complete_;  ///< Writes the fields that other parts own.
+    Lateness lateness_;
+    GroupStatus shown_;  ///< The most recently computed status.
     /// The status before shown_, kept for comparison and to reuse its memory.
     GroupStatus former_;
     bool has_shown_ = false;

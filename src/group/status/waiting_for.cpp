@@ -42,21 +42,21 @@ bool is_led_elsewhere(const Context& context, const GroupState& group, const Pee
 
 std::string waiting_for(const Context& context, const GroupState& group, const Peers& peers,
                         const QuorumWatch& watch, const Joining& joining,
-                        const MissingMembers& missing) {
+                        const MissingMembers& missing, const GroupStatus& status) {
     if (!context.join_problem.empty()) return context.join_problem;
     if (context.is_leaderless() || context.life.is_leaving()) return {};
     if (!group.raft) return waiting_outside(context, peers, joining, missing.spec_conflict());
     if (group.leader() && watch.has_confirmed_quorum())
         return context.life.is_joined() ? ""
                                         : "for the leader's log, to complete this member's join";
-    if (!context.silent_peer.empty()) {
-        return "for " + context.silent_peer +
+    if (!status.silent_peer.empty()) {
+        return "for " + status.silent_peer +
                ", the other member of the pair: start it, reconnect it or free its disk. Only if "
                "its machine is off, run `quorate continue-alone` on this one";
     }
     if (is_led_elsewhere(context, group, peers))
         return "for the leader, which other members report: check the network to it";
-    if (!context.other_leader.empty())
+    if (!status.other_leader.empty())
         return "for a leader of its own, beside another group with this name";
     if (const std::string conflict = missing.spec_conflict(); !conflict.empty()) {
         return (watch.has_confirmed_quorum() ? "for an election. "

@@ -10,11 +10,12 @@
 namespace quorate::group {
 
 /// Returns what this member waits for, and the operator's next step. Returns an empty string if the
-/// member has joined and has a leader and a quorum, or needs none.
+/// member has joined and has a leader and a quorum, or needs none. Reads `silent_peer` and
+/// `other_leader` from `status`.
 ///
 /// The text mentions `quorate recover` only if nothing suggests that the group still works.
 std::string waiting_for(const Context& context, const GroupState& group, const Peers& peers,
                         const QuorumWatch& watch, const Joining& joining,
-                        const MissingMembers& missing);
+                        const MissingMembers& missing, const GroupStatus& status);
 
 }  // namespace quorate::group

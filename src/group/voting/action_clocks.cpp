@@ -10,21 +10,21 @@ Nanos ActionClocks::read(ActionClock clock) const {
 }
 
 Nanos ActionClocks::read_for(const consensus::ActionTerms& terms) const {
-    return is_own_wall_clock(terms.clock) ? context_.wall_clock().time_for(terms.tolerance)
+    return is_own_wall_clock(terms.clock) ? wall_clocks_.own().time_for(terms.tolerance)
                                           : read(terms.clock);
 }
 
 bool ActionClocks::is_own_wall_clock(ActionClock clock) const {
-    return context_.uses_wall_clock() && clock == context_.options.member.clock;
+    return wall_clocks_.are_used() && clock == context_.options.member.clock;
 }
 
 bool ActionClocks::uses_clock_of(const consensus::ActionTerms& terms) const {
     return terms.clock == context_.options.member.clock ||
-           (terms.is_relative && terms.clock == ActionClock::group && context_.uses_wall_clock());
+           (terms.is_relative && terms.clock == ActionClock::group && wall_clocks_.are_used());
 }
 
 bool ActionClocks::is_comparison_pending() const {
-    return context_.uses_wall_clock() && context_.now() < context_.wall_clocks.pending_until;
+    return wall_clocks_.are_used() && context_.now() < wall_clocks_.pending_until;
 }
 
 std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
@@ -37,7 +37,7 @@ std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
 /// Returns the error bound of the action's clock, or nullopt if it is unknown. On the group clock,
 /// adds the error that leader changes have accumulated since the request.
 std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms) const {
-    if (is_own_wall_clock(terms.clock)) return context_.wall_clock().error(terms.is_relative);
+    if (is_own_wall_clock(terms.clock)) return wall_clocks_.own().error(terms.is_relative);
     std::optional<Nanos> error = error_of(terms.clock);
     if (error && terms.clock == ActionClock::group && terms.strayed != Nanos{0}) {
         *error += group_clock_.known().error_accumulated_since(terms.strayed);
@@ -57,7 +57,7 @@ bool ActionClocks::waits_for_group_time(const consensus::ActionTerms& terms) con
 
 bool ActionClocks::waits_for_measurement(const consensus::ActionTerms& terms) const {
     if (!is_own_wall_clock(terms.clock)) return waits_for_group_time(terms);
-    return is_comparison_pending() && context_.wall_clock().may_use_agreement(terms.is_relative) &&
+    return is_comparison_pending() && wall_clocks_.own().may_use_agreement(terms.is_relative) &&
            !good_enough_for(terms);
 }
 
@@ -69,27 +69,26 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     // first timed action, because adjtimex() might kill the process. The majority time prefers
     // synchronised clocks, so it can shift just after that action. A deviation in this period may
     // be temporary, so delay the request instead of rejecting it.
-    if (context_.now() - 2 * context_.timing().election_min <
-            context_.wall_clocks.first_action_at &&
+    if (context_.now() - 2 * context_.timing().election_min < wall_clocks_.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
         return true;
     if (!is_comparison_pending()) return false;
     if (!good_enough_for(terms)) return waits_for_measurement(terms);
     // Wait until the majority time is known, unless the action is due too soon. Without the
     // majority time, a wrong wall clock on this member or on the leader would go undetected.
-    return !context_.wall_clock().deviation() &&
+    return !wall_clocks_.own().deviation() &&
            request.at > read(terms.clock) + request.timeout + 2 * context_.timing().heartbeat;
 }
 
 bool ActionClocks::doubts_rejection(const consensus::ActionTerms& terms) const {
     return is_own_wall_clock(terms.clock) && is_comparison_pending() &&
-           !context_.wall_clock().deviation() && !terms.leaves_time(stamp(terms.clock));
+           !wall_clocks_.own().deviation() && !terms.leaves_time(stamp(terms.clock));
 }
 
 std::optional<std::string> ActionClocks::explain_deviation(
     const consensus::ActionTerms& terms) const {
     const auto measured =
-        is_own_wall_clock(terms.clock) ? context_.wall_clock().deviation() : std::nullopt;
+        is_own_wall_clock(terms.clock) ? wall_clocks_.own().deviation() : std::nullopt;
     if (!measured || measured->proven <= terms.tolerance) return std::nullopt;
     return "this member's " + std::string(to_string(terms.clock)) +
            " clock differs from the majority's by at least " +
@@ -127,8 +126,7 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
 
 consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     const std::optional<Nanos> error = error_of(clock);
-    const auto measured =
-        is_own_wall_clock(clock) ? context_.wall_clock().deviation() : std::nullopt;
+    const auto measured = is_own_wall_clock(clock) ? wall_clocks_.own().deviation() : std::nullopt;
     if (measured && (!error || measured->error < *error || measured->proven > *error))
         return {measured->majority_time - measured->error,
                 measured->majority_time + measured->error};
@@ -162,7 +160,7 @@ consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& reque
     const MemberOptions& member = context_.options.member;
     const Nanos margin = request.margin > Nanos{0} ? request.margin : context_.timing().heartbeat;
     consensus::ActionTerms terms{request.at, request.tolerance, margin, member.clock};
-    if (!may_be_relative || !request.based_on || !context_.uses_wall_clock()) return terms;
+    if (!may_be_relative || !request.based_on || !wall_clocks_.are_used()) return terms;
 
     const Moment now = context_.clock.now();
     const Nanos left =
@@ -170,7 +168,7 @@ consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& reque
     const bool was_stepped =
         std::chrono::abs(read(member.clock) + left - request.at) > terms.tolerance;
     const bool is_fit = good_enough_for(terms) && !was_stepped &&
-                        context_.wall_clocks.majority_time.median.scatter <= terms.tolerance;
+                        wall_clocks_.majority_time.median.scatter <= terms.tolerance;
     terms.is_relative = true;
     if (is_fit || member.clock_error > terms.tolerance) return terms;
 

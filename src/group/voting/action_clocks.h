@@ -10,6 +10,7 @@
 
 #include "consensus/state_machine.h"
 #include "group/core/context.h"
+#include "group/core/wall_clock.h"
 #include "group/voting/group_clock.h"
 
 namespace quorate::group {
@@ -20,6 +21,8 @@ public:
     ActionClocks(const Context& context, const GroupClock& group_clock)
         : context_(context), group_clock_(group_clock) {}
 
+    WallClocks& wall() { return wall_clocks_; }
+    const WallClocks& wall() const { return wall_clocks_; }
     Nanos read(ActionClock clock) const;
     /// Returns the current time for deciding whether the action is due: normally the reading of the
     /// action's clock. Returns the majority time instead if the action uses this member's wall
@@ -82,6 +85,7 @@ private:
 
     const Context& context_;
     const GroupClock& group_clock_;
+    WallClocks wall_clocks_{context_.clock, context_.options.member};
 };
 
 }  // namespace quorate::group

@@ -86,7 +86,7 @@ void ArmedActions::remember_missed(PollId poll) {
 /// `is_stored` is true for an action that a restarted member finds in the log or snapshot before
 /// the group has readmitted the member.
 void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
-    context_.wall_clocks.note_action(context_.now());
+    clocks_.wall().note_action(context_.now());
     const consensus::ActionTerms& terms = action.terms;
     if (!base::is_among(context_.self, action.electorate)) {
         const MemberOptions& member = context_.options.member;

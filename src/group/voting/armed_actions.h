@@ -33,8 +33,8 @@ namespace quorate::group {
 
 class ArmedActions {
 public:
-    ArmedActions(Context& context, const ActionClocks& clocks, io::Alarm& alarm,
-                 RecentPolls& recorder, io::DueActions* due_actions = nullptr)
+    ArmedActions(Context& context, ActionClocks& clocks, io::Alarm& alarm, RecentPolls& recorder,
+                 io::DueActions* due_actions = nullptr)
         : context_(context),
           clocks_(clocks),
           alarm_(alarm),
@@ -59,7 +59,7 @@ public:
     /// ActionTerms::strayed, which a leader of version 0.1.0 overwrites (see request_clocks.h).
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
-        if (poll.action) context_.wall_clocks.note_action(context_.now());
+        if (poll.action) clocks_.wall().note_action(context_.now());
         request_clocks_.opened(poll, machine, context_.time);
     }
     void woke(const io::ActionWoke& woke);
@@ -152,7 +152,7 @@ private:
     bool may_have_run(const consensus::ActionTerms& terms) const;
 
     Context& context_;
-    const ActionClocks& clocks_;
+    ActionClocks& clocks_;
     io::Alarm& alarm_;
     RecentPolls& recorder_;
     io::DueActions* const due_actions_;

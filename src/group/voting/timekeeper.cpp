@@ -24,14 +24,14 @@ void Timekeeper::on_raft_step() {
         clock_.rest(context_.time, 2 * context_.timing().election_max);
         followers_.clear();
     }
-    wall_clocks_.on_raft_step();
+    monitor_.on_raft_step();
     show();
 }
 
 void Timekeeper::on_heartbeat() {
     if (!keeps() || !group_.leads()) return;
     on_raft_step();
-    wall_clocks_.update_median();
+    monitor_.update_median();
     std::erase_if(followers_, [this](const auto& each) {
         const bool is_gone =
             each.second.tick_at + context_.timing().peer_timeout < context_.now() &&
@@ -55,7 +55,7 @@ void Timekeeper::show() {
 std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entries) {
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
-    const std::optional<base::ClockMedian> median = wall_clocks_.median();
+    const std::optional<base::ClockMedian> median = monitor_.median();
     // Prefer to send the timestamps in an Append without entries, and wait up to one heartbeat
     // interval for one. Timestamps next to entries waste memory, because a follower keeps the whole
     // frame for as long as its log holds those entries.
@@ -63,7 +63,7 @@ std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entri
     const bool is_due =
         context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||
         (median && !schedule.has_median);
-    if (!is_due && context_.uses_wall_clock()) return std::nullopt;
+    if (!is_due && wall_clocks_.are_used()) return std::nullopt;
     schedule.tick_at = context_.now() +
                        std::max<Nanos>(context_.timing().heartbeat * 3 / 4, shortest_tick_interval);
     schedule.has_median = median.has_value();
@@ -90,8 +90,8 @@ wire::RaftFrame Timekeeper::frame_for(const raft::Outgoing& outgoing) {
     if (std::holds_alternative<raft::Append>(frame.message)) {
         frame.tick = tick_for(outgoing.to);
     } else if (keeps() && std::holds_alternative<raft::AppendReply>(frame.message)) {
-        if (!std::exchange(owes_reply_, false) && context_.uses_wall_clock()) return frame;
-        frame.wall = wall_clocks_.sample();
+        if (!std::exchange(owes_reply_, false) && wall_clocks_.are_used()) return frame;
+        frame.wall = monitor_.sample();
         const Moment now = context_.clock.now();
         frame.raw = now.raw;
         if (clock_.is_ahead()) frame.clock = clock_.report(now);
@@ -135,7 +135,7 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
             const Nanos age = now - std::clamp(reply->sent, Nanos{}, now);
             wire::WallSample sample = *frame.wall;
             sample.error += GroupTime::grown(age, context_.options.raw_drift_ppm);
-            wall_clocks_.record(from, sample);
+            monitor_.record(from, sample);
         }
         if (Follower& schedule = followers_[from]; ++schedule.replies <= replies_to_measure)
             schedule.tick_at = context_.now();
@@ -143,7 +143,7 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     if (append == nullptr || !frame.tick) return;
     if (append->term != group_.term() || group_.leader() != from) return;
     clock_.learn(append->term, *frame.tick, context_.time);
-    wall_clocks_.learn(*frame.tick);
+    monitor_.learn(*frame.tick);
     owes_reply_ = true;
     show();
 }

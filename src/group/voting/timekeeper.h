@@ -18,11 +18,12 @@ class Timekeeper {
 public:
     /// The callback `news` runs when the group time becomes known, and when GroupTime::strayed (the
     /// total error that leader changes may have added to the group time) changes.
-    Timekeeper(Context& context, const GroupState& group, GroupClock& clock, io::Mailbox& mailbox,
-               std::function<void()> news)
+    Timekeeper(Context& context, const GroupState& group, GroupClock& clock,
+               WallClocks& wall_clocks, io::Mailbox& mailbox, std::function<void()> news)
         : context_(context),
           group_(group),
           clock_(clock),
+          wall_clocks_(wall_clocks),
           mailbox_(mailbox),
           news_(std::move(news)) {}
 
@@ -55,10 +56,11 @@ private:
     Context& context_;
     const GroupState& group_;
     GroupClock& clock_;
+    WallClocks& wall_clocks_;
     io::Mailbox& mailbox_;
     std::function<void()> news_;
     base::GroupTime shown_;
-    WallClockMonitor wall_clocks_{context_, group_, clock_, mailbox_};
+    WallClockMonitor monitor_{context_, group_, clock_, wall_clocks_, mailbox_};
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if the next AppendReply must carry timestamps, in response to the leader's wire::Tick.
     bool owes_reply_ = false;

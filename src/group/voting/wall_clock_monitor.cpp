@@ -61,17 +61,16 @@ void WallClockMonitor::on_raft_step() {
         leader.first &&
         !(measures(leader.first) && raft::is_quorum(group_.raft->configuration(), measures));
     if (is_older) forget_median();
-    context_.wall_clocks.pending_until = !leader.first ? base::never
-                                         : is_older
-                                             ? base::long_ago
-                                             : led_since_ + 2 * report_lifetime(context_.timing());
+    wall_clocks_.pending_until = !leader.first ? base::never
+                                 : is_older    ? base::long_ago
+                                            : led_since_ + 2 * report_lifetime(context_.timing());
     update_median();
 }
 
 bool WallClockMonitor::trusts_own_clock() {
     const MemberOptions& member = context_.options.member;
     if (member.clock_error) return true;
-    const Nanos first_action_at = context_.wall_clocks.first_action_at;
+    const Nanos first_action_at = wall_clocks_.first_action_at;
     const bool has_seen_action = first_action_at != base::never;
     if (context_.now() >= queried_kernel_at_ + std::chrono::seconds(1) ||
         (has_seen_action && queried_kernel_at_ <= first_action_at)) {
@@ -97,15 +96,15 @@ Nanos WallClockMonitor::own_bound() const {
 /// clocks. A stale median would be harmful: after a correction of all wall clocks, it would make
 /// this member's correct clock appear faulty.
 void WallClockMonitor::forget_median() {
-    mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
+    mailbox_.publish_majority_time(wall_clocks_.majority_time = {});
 }
 
 std::optional<wire::WallSample> WallClockMonitor::sample() {
     // An observer's clock never counts, but would_split_action() compares it with a sole voter's.
     const bool is_needed = context_.options.member.role != Role::observer ||
                            group_.raft->configuration().voters.size() == 1;
-    if (!context_.uses_wall_clock() || !is_needed) return std::nullopt;
-    const WallClock wall = context_.wall_clock();
+    if (!wall_clocks_.are_used() || !is_needed) return std::nullopt;
+    const WallClock wall = wall_clocks_.own();
     const WallReading reading = wall.read();
     const GroupTime& known = clock_.known();
     const std::optional<Nanos> error = known.error_at(reading.now);
@@ -210,7 +209,7 @@ void WallClockMonitor::update_median() {
 /// Returns the stored median of the voters' wall clocks as an offset from the group clock, with its
 /// current error bound. Returns nullopt if no valid median is stored.
 std::optional<base::ClockMedian> WallClockMonitor::known_median() const {
-    const base::MajorityTime& known = context_.wall_clocks.majority_time;
+    const base::MajorityTime& known = wall_clocks_.majority_time;
     if (!known.is_valid_at(context_.time)) return std::nullopt;
     base::ClockMedian median = known.median;
     median.offset -= clock_.known().offset;
@@ -225,7 +224,7 @@ std::optional<base::ClockMedian> WallClockMonitor::median() const {
 void WallClockMonitor::learn(const wire::Tick& tick) {
     const GroupTime& known = clock_.known();
     const std::optional<Nanos> error = known.error_at(context_.time);
-    if (!tick.median || !error || tick.strayed != known.strayed || !context_.uses_wall_clock() ||
+    if (!tick.median || !error || tick.strayed != known.strayed || !wall_clocks_.are_used() ||
         tick.wall_clock != context_.options.member.clock)
         return;
     base::ClockMedian median = *tick.median;
@@ -238,17 +237,17 @@ void WallClockMonitor::learn(const wire::Tick& tick) {
 /// relative to the group clock, and stored relative to CLOCK_MONOTONIC_RAW.
 void WallClockMonitor::adopt(base::ClockMedian median) {
     median.offset += clock_.known().offset;
-    const WallReading own = context_.wall_clock().read();
+    const WallReading own = wall_clocks_.own().read();
     const Nanos offset = own.offset - median.offset;
     const Nanos error = median.error + own.error;
-    base::MajorityTime& known = context_.wall_clocks.majority_time;
+    base::MajorityTime& known = wall_clocks_.majority_time;
     known = {median,
              context_.time.raw,
              context_.options.raw_drift_ppm,
              clock_.known().slept,
              own.offset,
              std::chrono::abs(offset) + median.spread - error - own.error};
-    context_.wall_clocks.pending_until = base::long_ago;
+    wall_clocks_.pending_until = base::long_ago;
     mailbox_.publish_majority_time(known);
 }
 

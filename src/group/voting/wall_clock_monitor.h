@@ -1,4 +1,4 @@
-// Measures the members' wall clocks against each other, and maintains Context::wall_clocks
+// Measures the members' wall clocks against each other, and maintains WallClocks
 // (docs/internals/polls.md, Wall clocks). Timekeeper drives it.
 //
 // The *group clock* is the time base that the leader distributes. Each follower reports the offset
@@ -12,6 +12,7 @@
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
+#include "group/core/wall_clock.h"
 #include "group/voting/clock_median.h"
 #include "group/voting/group_clock.h"
 #include "io/mailbox.h"
@@ -21,8 +22,12 @@ namespace quorate::group {
 class WallClockMonitor {
 public:
     WallClockMonitor(Context& context, const GroupState& group, const GroupClock& clock,
-                     io::Mailbox& mailbox)
-        : context_(context), group_(group), clock_(clock), mailbox_(mailbox) {}
+                     WallClocks& wall_clocks, io::Mailbox& mailbox)
+        : context_(context),
+          group_(group),
+          clock_(clock),
+          wall_clocks_(wall_clocks),
+          mailbox_(mailbox) {}
 
     /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
     /// once GroupClock::lead() or GroupClock::rest() has recorded whether this member leads.
@@ -62,6 +67,7 @@ private:
     Context& context_;
     const GroupState& group_;
     const GroupClock& clock_;
+    WallClocks& wall_clocks_;
     io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};

@@ -147,8 +147,10 @@ struct AmongOthers : OneMember {
     FrameSender post{context, known, peers, transport};
     ElectionHoldOff promises;
     FailureDetector detection{context, known, peers, post, transport, [](MemberId) {}};
-    QuorumWatch watch{context, known,     peers,
-                      post,    detection, [](MemberId, raft::Term) { return ElectionTrigger{}; }};
+    ResizeTracker sizes{context, known};
+    QuorumWatch watch{context, known, peers, post, detection, sizes, [](MemberId, raft::Term) {
+                          return ElectionTrigger{};
+                      }};
 };
 
 }  // namespace quorate::group

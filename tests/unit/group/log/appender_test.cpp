@@ -110,7 +110,7 @@ TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
                                    {7, consensus::encode(consensus::Resize{member(3), 7, 5})});
     EXPECT_EQ(here.length(), before + 1) << "other commands do not wait";
 
-    here.context.wall_clocks.pending_until = base::long_ago;
+    here.clocks.wall().pending_until = base::long_ago;
     here.appender->take_early();
     EXPECT_TRUE(std::holds_alternative<consensus::OpenPoll>(here.last()));
 }

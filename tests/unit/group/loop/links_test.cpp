@@ -15,7 +15,6 @@ using namespace std::chrono_literals;
 struct Linked : AmongOthers {
     Linked() : AmongOthers(3) { enter(3); }
 
-    ResizeTracker sizes{context, known};
     Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
     PeerDiscovery introductions{context,
                                 known,

@@ -46,7 +46,6 @@ struct Leader : AmongOthers {
     }
 
     std::vector<consensus::Command> proposed;
-    ResizeTracker sizes{context, known};
     std::optional<Admission> admission;
 };
 

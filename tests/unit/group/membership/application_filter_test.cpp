@@ -11,7 +11,7 @@ namespace {
 
 struct InApplication : AmongOthers {
     explicit InApplication(const std::string& application) : AmongOthers(3) {
-        context.application = context.options.member.application = application;
+        post.application = context.options.member.application = application;
     }
 
     wire::Frame hello(std::uint64_t number, const std::string& application,
@@ -63,10 +63,10 @@ TEST(ApplicationFilter, ANamelessMemberQueriesItsRosterBeforeItAdoptsAnOutsiders
     here.meet(3);
     EXPECT_FALSE(here.filter.accepts(here.hello(9, "Simulation")));
     EXPECT_NE(here.peers.find_target(here.endpoint_of(2)), nullptr);
-    EXPECT_EQ(here.context.application, "");
+    EXPECT_EQ(here.post.application, "");
 
     EXPECT_TRUE(here.filter.accepts(here.hello(2, "Plant")));
-    EXPECT_EQ(here.context.application, "Plant");
+    EXPECT_EQ(here.post.application, "Plant");
     EXPECT_FALSE(here.filter.accepts(here.hello(9, "Simulation")));
     EXPECT_TRUE(here.filter.accepts(here.hello(8, "Plant")));
 }

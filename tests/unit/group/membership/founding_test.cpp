@@ -104,7 +104,7 @@ TEST(Founding, IsEnteredOnlyWithTheSpecThatWasAccepted) {
     ASSERT_TRUE(here.founding.proposed(here.from(2),
                                        {done.founding.incarnation, done.founding.spec, {}, {}}));
     here.context.options.spec.timing = Timing::wan();
-    here.context.set_size(5);
+    here.context.options.spec.size = 5;
     wire::FoundingDone retimed = done;
     retimed.founding.spec = here.context.options.spec;
     here.founding.founded(retimed);
@@ -120,7 +120,7 @@ TEST(Founding, IsAbandonedIfTheProposerAdoptsAnotherSize) {
     const auto proposals = here.propose();
     ASSERT_EQ(proposals.size(), 2u);
     here.accept(2, proposals[0].body);
-    here.context.set_size(5);
+    here.context.options.spec.size = 5;
     here.accept(3, proposals[0].body);
     EXPECT_TRUE(here.entered.empty());
     EXPECT_FALSE(here.founding.is_under_way());

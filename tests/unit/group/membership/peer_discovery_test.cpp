@@ -31,7 +31,6 @@ struct Stranger : AmongOthers {
         return hellos.at(0).body;
     }
 
-    ResizeTracker sizes{context, known};
     Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
     PeerDiscovery introductions{context,
                                 known,
@@ -159,7 +158,7 @@ TEST(PeerDiscovery, DialOnceForRepeatedBeacons) {
 TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
     Stranger here;
     here.context.options.crowd = 2;  // Hellos back off in a group with two peers.
-    here.context.uses_hubs_until = base::long_ago;
+    here.peers.uses_hubs_until = base::long_ago;
     here.enter(3);
     for (const std::uint64_t number : {2U, 3U})
         here.peers.add_target(Stranger::endpoint_of(number), here.context.now());

@@ -89,7 +89,7 @@ TEST(QuorumWatch, AbandonsAnUnusedIncarnationOnceEnoughPeersShareItsConfiguredGr
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;
-    here.context.configured_size = 5;
+    here.sizes.came_back(std::exchange(here.context.options.spec.size, 5));
     here.pass(1h);
     const auto meet = [&](std::uint64_t number, std::uint32_t size) {
         here.meet(number);

@@ -20,7 +20,6 @@ struct Outside : AmongOthers {
     }
 
     wire::HelloReply answer;
-    ResizeTracker sizes{context, known};
 };
 
 TEST(ResizeTracker, AdoptsAGreaterSizeFromAPeerThatGrewFromTheSameSize) {

@@ -46,9 +46,8 @@ struct ShownBoard : AmongOthers {
     SeatWatch seats{context, known, peers, detection, watch};
     Leadership leadership{context, known, shown};
     DiskWatch disk{context};
-    StatusPublisher board{context, known, transport,
-                          watch,   seats, leadership,
-                          disk,    shown, [] { return std::string(); }};
+    StatusPublisher board{context, known, transport,          watch, seats, leadership,
+                          disk,    shown, [](GroupStatus&) {}};
 };
 
 TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {

@@ -99,7 +99,7 @@ TEST(OwnVotes, RejectsASecondVoteInTheSamePoll) {
 
 TEST(OwnVotes, VotesNoAutomaticallyIfTheClockErrorExceedsTheTolerance) {
     Elector here;
-    here.context.wall_clocks.pending_until = base::long_ago;
+    here.clocks.wall().pending_until = base::long_ago;
     here.clock.error = 2ms;
     here.ask_for_action(10s, 1ms);
     here.own_votes.ask(here.open_poll());

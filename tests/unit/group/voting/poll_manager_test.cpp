@@ -74,7 +74,7 @@ TEST(PollManager, ExpiresAPollAtItsTimeoutAndRetriesUntilItCloses) {
 
 TEST(PollManager, TimestampsTheAgreementOnAnAction) {
     Keeping leader(1);
-    leader.context.wall_clocks.pending_until = base::long_ago;
+    leader.clocks.wall().pending_until = base::long_ago;
     leader.pass(5s);
     leader.ask_for_action(60s);
     leader.group.vote(1, true);
