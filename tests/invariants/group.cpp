@@ -77,11 +77,11 @@ void Admission::check_invariants() const {
 }
 
 void Leaving::check_invariants() const {
-    QUORATE_CHECK(under_way_.has_value() == context_.life.is_leaving(),
+    QUORATE_CHECK((deadline_ != never) == context_.life.is_leaving(),
                   "Leaving: a leaving member has a deadline");
-    QUORATE_CHECK(!under_way_ || under_way_->hand_on_deadline == never ||
-                      (under_way_->told_at.monotonic != never && !under_way_->gives_up_vote),
-                  "Leaving: the last transfer follows the broadcast of the commit index");
+    QUORATE_CHECK(
+        transfer_deadline_ == never || (announced_at_.monotonic != never && !gives_up_vote_),
+        "Leaving: the last transfer follows the broadcast of the commit index");
 }
 
 void Pair::check_invariants() const {

@@ -297,8 +297,6 @@ struct GroupLoop::Impl::Commands {
         }
         if (loop.program_) loop.program_->on_planned_stop("the component was stopped");
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
-        loop.messages_.flush();
-        loop.drain_.begin(loop.messages_, context.options.drain_timeout);
         loop.leadership_.release();
         if (loop.inside_) loop.inside_->session_lease.withdraw();
         if (loop.founding_.is_under_way())

@@ -231,7 +231,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
 }
 
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
-    if (drain_.acknowledge(from.sender, reply.nonce) ||
+    if (leaving_.drain().acknowledge(from.sender, reply.nonce) ||
         hand_over_.acknowledge(from.sender, reply.nonce))
         return;
     founding_.note_data(from, reply.self, reply.standing);
@@ -443,7 +443,8 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
             continue;
         diagnostics_.sent(outgoing.to, outgoing.message);
         // A leaving leader has usually drained its messages already.
-        if (!(context_.life.is_leaving() && drain_.is_complete()) && hand_over_.hold(outgoing))
+        if (!(context_.life.is_leaving() && leaving_.drain().is_complete()) &&
+            hand_over_.hold(outgoing))
             continue;
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&

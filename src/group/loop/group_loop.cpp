@@ -90,12 +90,6 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                [this](auto snapshot, auto machine, Nanos withhold_until) {
                    enter(std::move(snapshot), std::move(machine), withhold_until);
                }),
-      leaving_(context_, group_, watch_,
-               [this](consensus::Leave leave) {
-                   leave.run = context_.run;
-                   leave.sent = messages_.sent_counts();
-                   proposer_.propose(std::move(leave));
-               }),
       messages_(context_, group_, peers_, sender_,
                 [this](MemberId from, const wire::AppMessage& message) {
                     if (message.address == wire::AppMessage::Address::news) {

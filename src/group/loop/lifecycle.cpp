@@ -17,9 +17,6 @@ constexpr std::size_t append_bytes = 32 * 1024;
 /// The limit on unacknowledged Appends per follower. It allows 4 MiB in flight, or 20 MiB/s at a
 /// round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
-/// The lowest protocol level at which a member may evict itself, by proposing a Leave with the
-/// reason `lost`. An older leader rejects that proposal.
-constexpr std::uint16_t level_of_self_eviction = 5;
 }  // namespace
 
 raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
@@ -357,19 +354,12 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
 
 void GroupLoop::Impl::continue_leaving() {
     go_on_with_requests();  // Requests that waited for the first leader must precede the Leave.
-    messages_.flush();
-    if (drain_.on_turn()) {
-        const bool all_read = drain_.is_complete() && messages_.evicted_receivers().empty();
-        if (inside_ && !all_read && watch_.has_quorum() &&
-            supports_level(group_, peers_, level_of_self_eviction))
-            leaving_.require_entry();
-        if (leaving_.on_turn()) finish();
-    } else if (drain_.is_slow()) {
-        // This member cannot finish leaving until a slow peer has received its messages. Release
-        // any leader lease now, so that this wait does not delay the next leader.
-        publisher_.withdraw_lease();
-        leadership_.resign(leaving_.next_deadline() - now());
-    }
+    const Leaving::Step step = leaving_.advance();
+    if (step == Leaving::Step::done) return finish();
+    if (step != Leaving::Step::drain_messages || !leaving_.drain().is_slow()) return;
+    // Release any leader lease now, so that a slow receiver does not delay the next leader.
+    publisher_.withdraw_lease();
+    leadership_.resign(leaving_.next_deadline() - now());
 }
 
 void GroupLoop::Impl::finish() {

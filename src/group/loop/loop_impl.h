@@ -15,19 +15,18 @@
 #include "group/loop/frame_gate.h"
 #include "group/loop/group_loop.h"
 #include "group/loop/incarnation.h"
+#include "group/loop/leaving.h"
 #include "group/loop/links.h"
 #include "group/loop/program.h"
 #include "group/machines/machine_publisher.h"
 #include "group/membership/auto_repair.h"
 #include "group/membership/founding.h"
 #include "group/membership/leaderless_group.h"
-#include "group/membership/leaving.h"
 #include "group/membership/pair.h"
 #include "group/membership/peer_discovery.h"
 #include "group/membership/properties.h"
 #include "group/membership/restart_guard.h"
 #include "group/messages/hand_over_delay.h"
-#include "group/messages/message_drain.h"
 #include "group/messages/messages.h"
 #include "group/messages/mirrors.h"
 #include "group/messages/pub_sub.h"
@@ -214,7 +213,6 @@ private:
                                                 : wire::Seniority{};
                              }};
     LeaderlessGroup leaderless_{context_, group_, peers_, sender_, failure_detector_};
-    Leaving leaving_;
     Pair pair_{context_, group_,
                peers_,   failure_detector_,
                watch_,   [this](const consensus::Command& command) { proposer_.propose(command); }};
@@ -234,7 +232,13 @@ private:
         discovery_.hellos().challenge(sender_.endpoint_of(id), nonce,
                                       HelloScheduler::Order::behind_messages);
     };
-    MessageDrain drain_{context_, group_, peers_, challenge_behind_messages_};
+    Leaving leaving_{context_,
+                     group_,
+                     peers_,
+                     watch_,
+                     messages_,
+                     challenge_behind_messages_,
+                     [this](consensus::Leave leave) { proposer_.propose(std::move(leave)); }};
     HandOverDelay hand_over_{context_, group_, peers_, messages_, challenge_behind_messages_};
     RequestResponse questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};

@@ -1,5 +1,5 @@
 // A member finishes leaving once its Leave command is applied, or after 2 s at the latest.
-#include "group/membership/leaving.h"
+#include "group/loop/leaving.h"
 
 #include <gtest/gtest.h>
 
@@ -15,14 +15,20 @@ struct Leaver : AmongOthers {
     explicit Leaver(std::uint32_t members = 3) : AmongOthers(members) {}
 
     std::vector<consensus::Command> proposed;
-    Leaving leaving{context, known, watch,
+    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+    Leaving leaving{context,
+                    known,
+                    peers,
+                    watch,
+                    messages,
+                    [](MemberId, std::uint64_t) {},
                     [this](const consensus::Command& command) { proposed.push_back(command); }};
 };
 
 TEST(Leaving, FinishesImmediatelyIfTheMemberHasNotJoined) {
     Leaver here;
     here.leaving.begin(7, false);
-    EXPECT_TRUE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
     EXPECT_EQ(here.leaving.request(), 7u);
 }
 
@@ -30,35 +36,35 @@ TEST(Leaving, ProposesALeaveAndWaitsUntilItIsApplied) {
     Leaver here(1);
     here.enter();
     here.leaving.begin(7, false);
-    EXPECT_FALSE(here.leaving.on_turn());
-    EXPECT_FALSE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::commit_leave);
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::commit_leave);
     ASSERT_EQ(here.proposed.size(), 1u) << "asked again after a while, not every turn";
     here.known.machine->apply(1, consensus::encode(here.proposed[0]));
     // No leadership transfer is needed, because member 1 is the only member.
-    EXPECT_TRUE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
 }
 
 TEST(Leaving, TheOnlyVoterWaitsTwoSecondsAtMostForALearnerToTakeItsSeat) {
     Leaver here;
     here.enter(1, 2);
     here.leaving.begin(7, false);
-    EXPECT_FALSE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::commit_leave);
     ASSERT_EQ(here.proposed.size(), 1u);
     here.known.machine->apply(1, consensus::encode(here.proposed[0]));
-    EXPECT_FALSE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::seat_learner);
     here.pass(1999ms);
-    EXPECT_FALSE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::seat_learner);
     here.pass(1ms);
-    EXPECT_TRUE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
 }
 
 TEST(Leaving, TakesTwoSecondsAtMost) {
     Leaver here;
     here.enter();
     here.leaving.begin(7, false);
-    EXPECT_FALSE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::commit_leave);
     here.pass(here.leaving.next_deadline() - here.context.now());
-    EXPECT_TRUE(here.leaving.on_turn());
+    EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
 }
 
 }  // namespace
