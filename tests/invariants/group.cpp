@@ -217,11 +217,16 @@ void MachineReplica::check_invariants() const {
 
 // ---- the loop ----
 
+void CommandHandler::check_invariants() const {
+    QUORATE_CHECK(!staged_ || !backlog_.empty(),
+                  "CommandHandler: an unfinished copy belongs to a postponed command");
+}
+
 void GroupLoop::check_invariants() const {
-    const Impl& loop = *impl_;
-    const Context& context = loop.context_;
-    const GroupState& group = loop.group_;
-    const bool is_inside = loop.inside_.has_value();
+    const Parts& parts = impl_->parts_;
+    const Context& context = parts.context;
+    const GroupState& group = parts.group;
+    const bool is_inside = parts.inside.has_value();
     QUORATE_CHECK(is_inside == (group.raft != nullptr) && is_inside == (group.machine != nullptr),
                   "GroupLoop: the parts of an incarnation exist together");
     const Phase phase = context.life.phase();
@@ -233,13 +238,11 @@ void GroupLoop::check_invariants() const {
                   "GroupLoop: a copied or leaderless member is in no incarnation");
     QUORATE_CHECK(context.life.is_joined() == group.has(context.self),
                   "GroupLoop: a member has joined exactly if its roster lists it");
-    QUORATE_CHECK(!loop.staged_ || !loop.backlog_.empty(),
-                  "GroupLoop: an unfinished copy belongs to a postponed command");
 
-    const auto check = [](const auto&... parts) { (parts.check_invariants(), ...); };
-    check(loop.peers_, loop.leadership_, loop.failure_detector_, loop.founding_, loop.joining_,
-          loop.leaving_, loop.pair_, loop.watch_, loop.proposer_, loop.mirrors_);
-    if (const auto& in = loop.inside_)
+    const auto check = [](const auto&... each) { (each.check_invariants(), ...); };
+    check(parts.peers, parts.leadership, parts.failure_detector, parts.founding, parts.joining,
+          parts.leaving, parts.pair, parts.watch, parts.proposer, parts.mirrors, impl_->commands_);
+    if (const auto& in = parts.inside)
         check(in->admission, in->rivals, in->appender, in->syncs, in->driver, in->checkpoints);
 }
 

@@ -98,6 +98,10 @@ struct Context {
     }
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }
+    bool may_hold_lease() const {
+        return !is_leaderless() && options.member.role == Role::member &&
+               !options.member.tie_breaker;
+    }
 
     /// Adopts a group's durability if this member is an observer without a data directory, which
     /// may join both durable and volatile groups.

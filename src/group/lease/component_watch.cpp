@@ -27,10 +27,7 @@ void ComponentWatch::on_turn() {
         silent_for_ = {};
     }
     has_lapsed_ = is_silent() || (has_lapsed_ && alive_for_ < hung_after);
-    const MemberOptions& member = context_.options.member;
-    const bool may_lead =
-        !context_.is_leaderless() && member.role == Role::member && !member.tie_breaker;
-    if (may_lead && silent_for_ >= probe_after && silent_for_ - step < probe_after)
+    if (context_.may_hold_lease() && silent_for_ >= probe_after && silent_for_ - step < probe_after)
         mailbox_.wake_component();
 }
 

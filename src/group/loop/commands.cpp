@@ -1,9 +1,8 @@
-// Handles the component's requests. Every request completes exactly once: either immediately, or
-// later, for example when its entry is applied, the leader changes, or it times out.
+#include "group/loop/commands.h"
+
 #include <algorithm>
 
 #include "consensus/ordered_bytes.h"
-#include "group/loop/loop_impl.h"
 #include "group/membership/discovery_rules.h"
 #include "support/reserved_properties.h"
 #include "wire/long_tail.h"
@@ -60,18 +59,19 @@ Payload* unencoded_data_of(io::Command& command) {
 }  // namespace
 
 /// Handles each kind of command. The public Group class has already checked the size limits.
-struct GroupLoop::Impl::Commands {
-    Impl& loop;
+struct CommandHandler::Commands {
+    CommandHandler& handler;
     StagedCopy* staged = nullptr;  ///< The copy of a large command's data, or null.
     Nanos deadline = base::never;  ///< The command's deadline if it was queued; otherwise never.
-    Context& context = loop.context_;
+    Parts& parts = handler.parts_;
+    Context& context = parts.context;
 
     void operator()(io::SendToGroup& command) const {
         if (!context.life.is_joined()) {
             context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
             return;
         }
-        loop.messages_.send(MemberId{}, wire::AppMessage::Address::group, command.request,
+        parts.messages.send(MemberId{}, wire::AppMessage::Address::group, command.request,
                             std::move(command.data), command.leader_term);
     }
 
@@ -84,52 +84,52 @@ struct GroupLoop::Impl::Commands {
                     : "a witness cannot send ordered messages: it stores no application data");
             return;
         }
-        if (command.for_machine && loop.inside_ && !supports_machines(loop.group_, loop.peers_)) {
+        if (command.for_machine && parts.inside && !supports_machines(parts.group, parts.peers)) {
             return context.failed(command.request, io::machines_unsupported());
         }
-        if (command.needs_versions && loop.inside_ &&
-            !supports_machine_versions(loop.group_, loop.peers_)) {
+        if (command.needs_versions && parts.inside &&
+            !supports_machine_versions(parts.group, parts.peers)) {
             return context.failed(command.request, io::machine_versions_unsupported());
         }
-        if (command.for_machine && loop.inside_) {
-            loop.inside_->checkpoints.before_command(
+        if (command.for_machine && parts.inside) {
+            parts.inside->checkpoints.before_command(
                 command.request, staged != nullptr ? staged->data().view() : command.data.view(),
-                loop.mailbox_.replicas());
+                parts.mailbox.replicas());
         }
-        loop.proposer_.send_ordered(command, deadline, staged);
+        parts.proposer.send_ordered(command, deadline, staged);
     }
 
     void operator()(io::SendToLeader& command) const {
-        if (const auto error = loop.proposer_.check_can_commit()) {
+        if (const auto error = parts.proposer.check_can_commit()) {
             return context.failed(command.request, *error);
         }
-        loop.messages_.send(loop.group_.leader(), wire::AppMessage::Address::leader,
+        parts.messages.send(parts.group.leader(), wire::AppMessage::Address::leader,
                             command.request, std::move(command.data));
     }
 
     void operator()(io::SendToMember& command) const {
-        if (const auto error = loop.messages_.check_receiver(command.to)) {
+        if (const auto error = parts.messages.check_receiver(command.to)) {
             return context.failed(command.request, *error);
         }
-        loop.messages_.send(command.to, wire::AppMessage::Address::member, command.request,
+        parts.messages.send(command.to, wire::AppMessage::Address::member, command.request,
                             std::move(command.data), command.leader_term);
     }
 
     void operator()(io::Ask& command) const {
-        if (const auto error = loop.messages_.check_receiver(command.to)) {
+        if (const auto error = parts.messages.check_receiver(command.to)) {
             return context.failed(command.request, *error);
         }
-        loop.questions_.ask(command);
+        parts.questions.ask(command);
     }
 
-    void operator()(io::Answer& command) const { loop.questions_.answer(command); }
+    void operator()(io::Answer& command) const { parts.questions.answer(command); }
 
     void operator()(io::Publish& command) const {
         if (!context.life.is_joined()) {
             context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
             return;
         }
-        loop.news_.publish(command, staged);
+        parts.news.publish(command, staged);
     }
 
     void operator()(io::SendTransaction& command) const {
@@ -139,8 +139,8 @@ struct GroupLoop::Impl::Commands {
                 "a witness cannot change the registry: it stores no copy of the registry");
             return;
         }
-        if (loop.inside_) loop.inside_->lock_revoker.note_identities(command);
-        loop.proposer_.change_registry(command);
+        if (parts.inside) parts.inside->lock_revoker.note_identities(command);
+        parts.proposer.change_registry(command);
     }
 
     template <class Asked>
@@ -154,13 +154,13 @@ struct GroupLoop::Impl::Commands {
                                  .timeout = asked.timeout,
                                  .action = action,
                                  .min_yes = asked.min_yes};
-        if (loop.inside_ && supports_level(loop.group_, loop.peers_, consensus::level_of_min_yes)) {
+        if (parts.inside && supports_level(parts.group, parts.peers, consensus::level_of_min_yes)) {
             // A leader of 0.4.0 does not count the absent members. Any later one counts them again.
-            allowing_for_pair(loop.group_.machine->attendance(), loop.group_).apply_to(poll);
-        } else if (loop.inside_ && asked.min_yes > 0) {
+            allowing_for_pair(parts.group.machine->attendance(), parts.group).apply_to(poll);
+        } else if (parts.inside && asked.min_yes > 0) {
             return context.failed(asked.request, consensus::min_yes_unsupported());
         }
-        loop.proposer_.ask(asked.request, std::move(poll), deadline);
+        parts.proposer.ask(asked.request, std::move(poll), deadline);
     }
 
     void operator()(io::StartPoll& command) const {
@@ -168,25 +168,25 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::SendVote& command) const {
-        if (loop.inside_) return loop.inside_->own_votes.cast(command, deadline);
+        if (parts.inside) return parts.inside->own_votes.cast(command, deadline);
         context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
     }
 
     void operator()(io::RequestAction& command) const {
         const auto id = context.random.id<PollId>();
-        const auto terms = loop.action_clocks_.terms_for(
-            command, command.is_relative && loop.inside_ &&
-                         supports_level(loop.group_, loop.peers_, consensus::level_of_fleets));
+        const auto terms = parts.action_clocks.terms_for(
+            command, command.is_relative && parts.inside &&
+                         supports_level(parts.group, parts.peers, consensus::level_of_fleets));
         if (terms) return open_poll(command, id, *terms);
         // The measurement that would accept this clock needs a leader, so do not blame the clock.
-        const std::optional<Error> cause = loop.action_clocks_.must_wait(command)
-                                               ? loop.proposer_.check_can_commit()
+        const std::optional<Error> cause = parts.action_clocks.must_wait(command)
+                                               ? parts.proposer.check_can_commit()
                                                : std::nullopt;
         context.failed(command.request, cause.value_or(terms.error()));
     }
 
     void operator()(io::CallOffAction& command) const {
-        loop.proposer_.ask(command.request,
+        parts.proposer.ask(command.request,
                            consensus::CancelAction{command.poll, context.self, command.request, {}},
                            deadline);
     }
@@ -201,7 +201,7 @@ struct GroupLoop::Impl::Commands {
                                "): rejoin with a larger value of peers first");
             return;
         }
-        loop.proposer_.ask(command.request,
+        parts.proposer.ask(command.request,
                            consensus::Resize{context.self, command.request, command.size},
                            deadline);
     }
@@ -210,23 +210,23 @@ struct GroupLoop::Impl::Commands {
         // If the group's protocol level is too low for a change of timing, fail the request here. A
         // leader of an older version could not decode it and would not reply.
         const auto refusal = context.life.is_joined()
-                                 ? consensus::find_refusal_of_retiming(loop.group_.machine->level())
+                                 ? consensus::find_refusal_of_retiming(parts.group.machine->level())
                                  : std::nullopt;
         if (refusal) return context.failed(command.request, *refusal);
-        loop.proposer_.ask(command.request,
+        parts.proposer.ask(command.request,
                            consensus::Retime{context.self, command.request, command.timing},
                            deadline);
     }
 
     void operator()(io::Sync& command) const {
-        if (const auto error = loop.proposer_.check_can_commit()) {
+        if (const auto error = parts.proposer.check_can_commit()) {
             return context.failed(command.request, *error);
         }
-        loop.inside_->syncs.ask(command.request, deadline);
+        parts.inside->syncs.ask(command.request, deadline);
     }
 
     void operator()(io::TransferLeadership& command) const {
-        if (!loop.group_.leads()) {
+        if (!parts.group.leads()) {
             context.failed(
                 command.request, ErrorCode::not_leader,
                 "only the leader can transfer leadership: make the request on the leader");
@@ -236,8 +236,8 @@ struct GroupLoop::Impl::Commands {
             context.done(command.request);
             return;
         }
-        Raft& raft = *loop.group_.raft;
-        if (!loop.group_.has(command.to) || !raft.configuration().is_voter(command.to)) {
+        Raft& raft = *parts.group.raft;
+        if (!parts.group.has(command.to) || !raft.configuration().is_voter(command.to)) {
             context.failed(command.request, ErrorCode::unknown_member,
                            "cannot transfer leadership to " + command.to.hex() +
                                ": not a voting member of the group");
@@ -245,13 +245,13 @@ struct GroupLoop::Impl::Commands {
         }
         const auto started = raft.transfer_leadership(context.time, command.to);
         if (!started) return context.failed(command.request, started.error());
-        loop.inside_->leadership_transfer.begin(command.request, command.to, deadline);
+        parts.inside->leadership_transfer.begin(command.request, command.to, deadline);
     }
 
     void operator()(io::Resign& command) const {
-        if (loop.program_) loop.program_->on_planned_stop("the component resigned");
-        loop.publisher_.withdraw_lease();
-        loop.leadership_.resign(command.pause);
+        if (parts.program) parts.program->on_planned_stop("the component resigned");
+        parts.publisher.withdraw_lease();
+        parts.leadership.resign(command.pause);
         context.done(command.request);
     }
 
@@ -261,33 +261,33 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::SetReady& command) const {
-        if (!loop.may_hold_lease()) {
+        if (!context.may_hold_lease()) {
             return context.failed(command.request, ErrorCode::bad_argument,
                                   "cannot report readiness: an observer, a witness or a "
                                   "tie-breaker never holds the lease");
         }
-        if (!loop.program_ && !Program::reserve_property(loop.properties_)) {
+        if (!parts.program && !Program::reserve_property(parts.properties)) {
             return context.failed(command.request, ErrorCode::too_large,
                                   "cannot report readiness: it takes a property, and this member "
                                   "has the maximum of 16. Remove one with set_property()");
         }
         context.options.retained->readiness = {command.ready, std::move(command.reason)};
-        loop.apply_readiness();
+        handler.apply_readiness();
         context.done(command.request);
     }
 
     void operator()(io::ContinueAlone& command) const {
-        loop.pair_.continue_alone(
+        parts.pair.continue_alone(
             [&context = context, request = command.request](std::optional<Error> error) {
                 error ? context.failed(request, std::move(*error)) : context.done(request);
             });
     }
 
     void operator()(io::ActionWoke& command) const {
-        if (loop.inside_ && command.found == io::ActionWoke::Found::in_time) {
-            loop.inside_->driver.note_act(command.actual, command.poll);
+        if (parts.inside && command.found == io::ActionWoke::Found::in_time) {
+            parts.inside->driver.note_act(command.actual, command.poll);
         }
-        loop.armed_actions_.woke(command);
+        parts.armed_actions.woke(command);
     }
 
     void operator()(io::LeaveGroup& command) const {
@@ -295,39 +295,40 @@ struct GroupLoop::Impl::Commands {
             context.done(command.request);
             return;
         }
-        if (loop.program_) loop.program_->on_planned_stop("the component was stopped");
-        loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
-        loop.leadership_.release();
-        if (loop.inside_) loop.inside_->session_lease.withdraw();
-        if (loop.founding_.is_under_way())
-            loop.founding_.abandon("this member is leaving the group");
-        loop.joining_.stop();
-        if (!loop.inside_) return;
-        loop.inside_->replica_reporter.on_leave(
-            loop.mailbox_.replicas(),
-            loop.machine_publisher_.restarted_at(loop.inside_->driver.applied_index()));
+        if (parts.program) parts.program->on_planned_stop("the component was stopped");
+        parts.leaving.begin(command.request, command.stays_member && parts.store != nullptr);
+        parts.leadership.release();
+        if (parts.inside) parts.inside->session_lease.withdraw();
+        if (parts.founding.is_under_way())
+            parts.founding.abandon("this member is leaving the group");
+        parts.joining.stop();
+        if (!parts.inside) return;
+        parts.inside->replica_reporter.on_leave(
+            parts.mailbox.replicas(),
+            parts.machine_publisher.restarted_at(parts.inside->driver.applied_index()));
         // Send on_leave()'s proposals to the leader now. A leaving durable follower stops within
         // this loop iteration, so there may be no later flush.
-        loop.inside_->forwarder.flush();
+        parts.inside->forwarder.flush();
     }
 
-    void operator()(io::Subscribe& command) const { loop.news_.subscribe(command); }
-    void operator()(io::SetProperty& command) const { loop.properties_.set(command); }
-    void operator()(io::RetryOrdered& command) const { loop.proposer_.retry(command, staged); }
+    void operator()(io::Subscribe& command) const { parts.news.subscribe(command); }
+    void operator()(io::SetProperty& command) const { parts.properties.set(command); }
+    void operator()(io::RetryOrdered& command) const { parts.proposer.retry(command, staged); }
 };
 
 /// Handles the backlog and then `commands`, in order, until this loop iteration has copied its
 /// limit of bytes (core/copy_budget.h). Appends the remaining commands to the backlog, except
 /// ActionWoke, which is always handled at once.
-void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
-    armed_actions_.record_dispatches();
+void CommandHandler::take_commands(std::span<io::Command> commands) {
+    parts_.armed_actions.record_dispatches();
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (std::size_t next = 0; next < commands.size();) {
-        const bool may_send_run = next + 1 < commands.size() && came_in_ && !finished() &&
-                                  !context_.life.is_leaving() && backlog_.empty() &&
-                                  early_requests_.empty() && !context_.copy_budget.is_spent();
+        const bool may_send_run = next + 1 < commands.size() && has_reached_leader_ &&
+                                  !context_.life.has_stopped() && !context_.life.is_leaving() &&
+                                  backlog_.empty() && early_requests_.empty() &&
+                                  !context_.copy_budget.is_spent();
         if (const std::size_t sent =
-                may_send_run ? proposer_.send_run(commands.subspan(next)) : 0) {
+                may_send_run ? parts_.proposer.send_run(commands.subspan(next)) : 0) {
             next += sent;
             continue;
         }
@@ -342,8 +343,8 @@ void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
 
 /// Handles `command`, or returns false if the copy budget is spent. The caller must then retry
 /// `command` before any other.
-bool GroupLoop::Impl::try_command(io::Command& command) {
-    if (!finished() && !context_.life.is_leaving()) {
+bool CommandHandler::try_command(io::Command& command) {
+    if (!context_.life.has_stopped() && !context_.life.is_leaving()) {
         // Propose the queued requests first. If a later request overtook them, the state machine
         // would treat their numbers as already settled.
         if (!early_requests_.empty()) go_on_with_requests();
@@ -362,7 +363,7 @@ bool GroupLoop::Impl::try_command(io::Command& command) {
 /// ordered and published messages, the reason is that encoding the data at once would exceed one
 /// iteration's copy budget. For other messages, the frame would otherwise reference the caller's
 /// buffer, which the caller may reuse before the frame is sent.
-void GroupLoop::Impl::stage_if_long(io::Command& command) {
+void CommandHandler::stage_if_long(io::Command& command) {
     if (Payload* const data = unencoded_data_of(command)) {
         if (data->size() <= wire::longest_copied_payload) return;
         staged_ = std::make_unique<StagedCopy>(std::exchange(*data, {}), 0);
@@ -379,12 +380,13 @@ void GroupLoop::Impl::stage_if_long(io::Command& command) {
     if (auto* message = std::get_if<io::SendOrdered>(&command)) {
         stage(message->data, consensus::ordered_head_bytes);
     } else if (const auto* again = std::get_if<io::RetryOrdered>(&command)) {
-        Payload kept = proposer_.message_to_retry(again->of + context_.outbox.requests_before());
+        Payload kept =
+            parts_.proposer.message_to_retry(again->of + context_.outbox.requests_before());
         stage(kept, consensus::ordered_head_bytes);
     }
 }
 
-void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCopy> staged) {
+void CommandHandler::on_command(io::Command& command, std::unique_ptr<StagedCopy> staged) {
     // Each run of a member numbers its requests from 1. The offset makes them unique across runs.
     std::visit([this](auto& each) { each.request += context_.outbox.requests_before(); }, command);
     if (auto* again = std::get_if<io::RetryOrdered>(&command)) {
@@ -392,7 +394,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     }
     if (wants_result(command)) context_.outbox.expect_result(request_of(command));
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
-    if (finished() || (context_.life.is_leaving() && !leaves)) {
+    if (context_.life.has_stopped() || (context_.life.is_leaving() && !leaves)) {
         context_.failed(request_of(command), ErrorCode::left,
                         "this member has left or is leaving the group");
         return;
@@ -405,13 +407,14 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
         return;
     }
     if (std::holds_alternative<io::RequestAction>(command))
-        action_clocks_.wall().note_action(now());
+        parts_.action_clocks.wall().note_action(now());
     const bool waits = !early_requests_.empty() || must_queue(command);
     // Once this member has joined, let votes and cancellations bypass `early_requests_`. They refer
     // to existing polls, so they need not wait behind a new timed action that is queued until the
     // voters' wall clocks have been measured.
-    const bool overtakes = came_in_ && (std::holds_alternative<io::SendVote>(command) ||
-                                        std::holds_alternative<io::CallOffAction>(command));
+    const bool overtakes =
+        has_reached_leader_ && (std::holds_alternative<io::SendVote>(command) ||
+                                std::holds_alternative<io::CallOffAction>(command));
     if (waits && !overtakes && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
@@ -419,40 +422,35 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     std::visit(Commands{*this, staged.get()}, command);
 }
 
-bool GroupLoop::Impl::may_hold_lease() const {
-    const MemberOptions& member = context_.options.member;
-    return !context_.is_leaderless() && member.role == Role::member && !member.tie_breaker;
-}
-
-void GroupLoop::Impl::apply_readiness() {
+void CommandHandler::apply_readiness() {
     if (!context_.options.retained->readiness) return;
-    if (!may_hold_lease()) {
+    if (!context_.may_hold_lease()) {
         // The component has rejoined in another role.
         context_.options.retained->readiness.reset();
-        properties_.assign({support::program_property, ""});
+        parts_.properties.assign({support::program_property, ""});
         return;
     }
-    if (!program_) {
-        program_.emplace(context_, group_, leadership_, properties_, proposer_, messages_,
-                         publisher_);
+    if (!parts_.program) {
+        parts_.program.emplace(context_, group_, parts_.leadership, parts_.properties,
+                               parts_.proposer, parts_.messages, parts_.publisher);
     }
-    program_->on_readiness();
+    parts_.program->on_readiness();
 }
 
 /// Returns whether this member is likely to join the group soon for the first time, so that
 /// requests should wait instead of failing.
-bool GroupLoop::Impl::is_joining_first_group() const {
-    if (came_in_) return false;
+bool CommandHandler::is_joining_first_group() const {
+    if (has_reached_leader_) return false;
     // If this member has joined and is leaving for good, its requests may still wait, so that they
     // get into the log before its Leave entry.
-    if (context_.life.is_leaving() && (!context_.life.is_joined() || leaving_.stays_member()))
+    if (context_.life.is_leaving() && (!context_.life.is_joined() || parts_.leaving.stays_member()))
         return false;
     // Without a quorum the wait could be endless, because the other members may stay down.
-    if (inside_) return watch_.has_quorum();
+    if (inside_) return parts_.watch.has_quorum();
     // Outside an incarnation, expect to join if this member has just started (`hold_off_`), or if
     // any peer answers Hellos.
     const auto& others = peers_.all();
-    return hold_off_.withholds(context_.time) ||
+    return parts_.hold_off.withholds(context_.time) ||
            std::any_of(others.begin(), others.end(), [this](const auto& other) {
                return answers(context_, peers_, other.second);
            });
@@ -461,18 +459,18 @@ bool GroupLoop::Impl::is_joining_first_group() const {
 /// Returns whether a request must wait in `early_requests_`. All requests wait while this member
 /// joins for the first time. A timed action may also wait for the first measurement of the majority
 /// time (the median of the voters' wall clocks).
-bool GroupLoop::Impl::must_queue(const io::Command& command) const {
+bool CommandHandler::must_queue(const io::Command& command) const {
     const auto* action = std::get_if<io::RequestAction>(&command);
     return is_joining_first_group() ||
            (action != nullptr && group_.leader() && !context_.life.is_leaving() &&
-            action_clocks_.must_wait(*action));
+            parts_.action_clocks.must_wait(*action));
 }
 
 /// Handles the queued requests in order. A request leaves the queue when its deadline passes or
 /// must_queue() becomes false. It is then handled like a new request, and so fails if this member
 /// has not joined.
-void GroupLoop::Impl::go_on_with_requests() {
-    if (!came_in_) came_in_ = !proposer_.check_can_commit();
+void CommandHandler::go_on_with_requests() {
+    if (!has_reached_leader_) has_reached_leader_ = !parts_.proposer.check_can_commit();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
         if (must_queue(early_requests_.front().command) && now() < early_requests_.front().deadline)
             return;
@@ -483,7 +481,7 @@ void GroupLoop::Impl::go_on_with_requests() {
     }
 }
 
-void GroupLoop::Impl::fail_early_requests(ErrorCode code, const char* why) {
+void CommandHandler::fail_early_requests(ErrorCode code, const char* why) {
     for (const EarlyRequest& each : std::exchange(early_requests_, {})) {
         context_.failed(request_of(each.command), code, why);
     }

@@ -1,16 +1,7 @@
-// Handles the restarts of durable peers, and data directories that are copies or have diverged
-// (docs/internals/members.md, Restarts of a durable member).
-//
-// - A *start* (base::Start) identifies one process of a member. It consists of a run number, which
-//   counts the starts on the data directory, and a random token.
-// - For each peer, this member handles the frames of only one start, the *accepted* start.
-// - A process is *admitted* once the group has committed its start to the roster.
-// - A *clone* is a process that runs on a copy of another member's data directory.
+#include "group/loop/restarts.h"
+
 #include <algorithm>
 #include <tuple>
-
-#include "group/loop/loop_impl.h"
-#include "raft/quorum.h"
 
 namespace quorate::group {
 
@@ -48,11 +39,11 @@ bool outranks(const Context& context, raft::Index commit, const wire::Header& fr
 }
 }  // namespace
 
-bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
-                                           const wire::Frame& frame) {
+bool RestartHandler::is_of_accepted_start(const io::FrameArrived& arrived,
+                                          const wire::Frame& frame) {
     const wire::Header& from = frame.header;
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
-    std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
+    std::optional<wire::Objection> objection = guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
         // Accept the frame unless its run number is below the sender's latest known run.
         //
@@ -61,53 +52,29 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
         // never be attributed to the wrong process.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
-        if (from.run >=
-            (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
+        if (from.run >= (is_of_one_run ? parts_.sender.addressed_run_of(from.sender)
+                                       : parts_.sender.run_of(from.sender)))
             return true;
         // A member without a data directory accepts any higher run number unverified, so it may
         // have mistaken a clone for a restart of the sender. Switch back to the sender if:
         // - the sender is still sending 4 * peer_timeout after the supposed restart; and
         // - the log names the sender as the latest process with this id.
         const Peer* peer = peers_.find(from.sender);
-        if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
+        if (context_.run == 0 && inside_ && parts_.watch.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
             from.start() == group_.machine->last_start(from.sender)) {
-            accept_start(from.sender, from.start());
+            parts_.accept_start(from.sender, from.start());
             return true;
         }
         objection = wire::Objection::confirmed;
     }
-    if (hello != nullptr) transport_.learn_key(hello->self.endpoint, arrived.key);
+    if (hello != nullptr) parts_.transport.learn_key(hello->self.endpoint, arrived.key);
     if (!objection) return false;
     ++context_.drops.stale;
-    if (hello != nullptr) discovery_.object(from, *hello, *objection);
+    if (hello != nullptr) parts_.discovery.object(from, *hello, *objection);
     if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body))
         handle_outdated_reply(from, *reply);
     return false;
-}
-
-void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
-    if (id == context_.self || start.run == 0) return;
-    const base::Start known = peers_.start_of(id);
-    // The same run number with a different token means that two processes are using copies of one
-    // data directory. A durable member (`run > 0`) switches to `start`, and relies on RestartGuard
-    // to reject the wrong process. A volatile member has no such check and would switch back and
-    // forth, so it keeps `known`.
-    const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
-    if (start.run > known.run || has_other_token) accept_start(id, start);
-}
-
-void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
-    const base::Start known = peers_.start_of(id);
-    if (start == known) return;
-    if (start.run == known.run && known.token == 0) return peers_.set_start(id, start);
-    failure_detector_.starts_again(id, start);
-    // After a switch back from a clone, the roster has the endpoint.
-    const MemberRecord* member = group_.find(id);
-    if (member != nullptr && member->start() == start) discovery_.meet(*member);
-    messages_.starts_again(id);
-    joining_.on_restart_of(id);
-    if (group_.raft) group_.raft->on_restart_of(id);
 }
 
 /// Handles a HelloReply whose sender is not the accepted start for its member id. Usually the reply
@@ -117,8 +84,8 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
 /// In particular, if this member has no leader while the sender holds the lease, this member has
 /// been dropping its leader's frames. It then accepts the sender, or calls give_way_to() if their
 /// histories have diverged.
-void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
-                                            const wire::HelloReply& reply) {
+void RestartHandler::handle_outdated_reply(const wire::Header& from,
+                                           const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     // Outside an incarnation, this member has no log to show which of a peer's two processes is
@@ -126,14 +93,14 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     // and still running. As proof that the sender is running, the reply must answer a Hello sent
     // after this member accepted the other process.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
-        discovery_.asked_at(reply) > peer->run_known_at)
-        return accept_start(from.sender, from.start());
+        parts_.discovery.asked_at(reply) > peer->run_known_at)
+        return parts_.accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
     // has_quorum() alone does not show that this member hears a leader. For example, a leader that
     // was restored from a backup has an outdated run number, so this member drops its frames. Yet
     // has_quorum() stays true, because the other voters answer this member's pre-votes.
-    const bool is_led = watch_.has_quorum() && watch_.is_led();
-    const Nanos asked_at = discovery_.asked_at(reply);
+    const bool is_led = parts_.watch.has_quorum() && parts_.watch.is_led();
+    const Nanos asked_at = parts_.discovery.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
     // At `run_known_at`, this member accepted a different process under the sender's id. As proof
     // that the sender was still running then, require a reply to a Hello that was sent later.
@@ -151,7 +118,7 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
         // other sender, and leave it to Raft to detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
-        return accept_start(from.sender, from.start());
+        return parts_.accept_start(from.sender, from.start());
     }
     // Find other peers to talk to: the sender may be this member's only seed, and it will exit if
     // its data directory is outdated. Contact the leader that the reply names or, if it names none,
@@ -160,7 +127,7 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
         peers_.add_target(theirs.leader_endpoint, now());
         return;
     }
-    watch_.greet_members();
+    parts_.watch.greet_members();
 }
 
 /// Returns whether the sender has seen a higher run number for this member's id than the current
@@ -168,7 +135,7 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
 ///
 /// The sender must be in the roster or in the Raft configuration. The configuration counts too
 /// because an old copy's roster may lack a voter that has since become the leader.
-bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
+bool RestartHandler::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
 }
@@ -177,18 +144,17 @@ bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
 /// votes. The sender may be the only member that can recognize an old copy, and the connection to
 /// it may still need its handshakes. Only a Hello during the startup wait counts, so that hosts
 /// that boot one after another cannot keep postponing the election.
-void GroupLoop::Impl::await_objection(const wire::Header& from, const wire::Hello& hello) {
+void RestartHandler::await_objection(const wire::Header& from, const wire::Hello& hello) {
     if (!inside_ || context_.run == 0 || context_.life.is_admitted() ||
-        !hold_off_.withholds(context_.time) || group_.leader() || hello.standing.leader ||
-        from.incarnation != group_.incarnation() || is_sole_durable_voter())
+        !parts_.hold_off.withholds(context_.time) || group_.leader() || hello.standing.leader ||
+        from.incarnation != group_.incarnation() || parts_.is_sole_durable_voter())
         return;
     const HelloTarget* target = peers_.find_target(hello.self.endpoint);
     if (target == nullptr || !target->answered)
         group_.raft->withhold(context_.time.raw + context_.timing().election_min);
 }
 
-bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
-                                           const wire::HelloReply& reply) {
+bool RestartHandler::withstands_objection(const wire::Header& from, const wire::HelloReply& reply) {
     if (!inside_) return true;
     if (from.token == 0 || context_.start().token == 0) {
         // The sender or this member has no start token, so only run numbers can be compared.
@@ -197,7 +163,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
         // the group has admitted this process, the higher number may come from a clone, and this
         // directory may be the original. So permanently mark the directory as a copy only if this
         // process was not admitted.
-        context_.life.is_admitted() ? refuse(copied_directory, from.sender)
+        context_.life.is_admitted() ? transitions_.refuse(copied_directory, from.sender)
                                     : retire_copied_directory(from.sender);
         return false;
     }
@@ -214,7 +180,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     // the peer's. In those cases, ignore the objection unless the peer reports a leader lease.
     if ((context_.life.is_admitted() || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
-        discovery_.withhold_vote(reply, context_.timing().election_max);
+        parts_.discovery.withhold_vote(reply, context_.timing().election_max);
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
             "start all members. If they elect no leader, stop the clone and run `quorate repair` "
@@ -226,26 +192,20 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     return false;
 }
 
-bool GroupLoop::Impl::is_sole_durable_voter() const {
-    return inside_ && context_.run > 0 &&
-           raft::is_quorum(group_.raft->configuration(),
-                           [this](MemberId id) { return id == context_.self; });
-}
-
 /// Handles a frame from another process that has this member's id. Normally the other voters reject
 /// a clone. But if this member is the sole voter, each of the two processes could elect itself. In
 /// that case the two compare their starts directly, to decide which one keeps running.
 ///
 /// Ignores this process's own frames, which arrive if its seeds include its own endpoint.
-void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
-                                             const wire::Frame& frame) {
+void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
+                                            const wire::Frame& frame) {
     const wire::Header& from = frame.header;
     const base::Start own = context_.start();
     if (!inside_ || from.incarnation != group_.incarnation() || from.token == 0 || own.token == 0 ||
-        from.start() == own || !access_.may_speak_for(arrived, frame))
+        from.start() == own || !parts_.access.may_speak_for(arrived, frame))
         return;
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
-        transport_.learn_key(hello->self.endpoint, arrived.key);
+        parts_.transport.learn_key(hello->self.endpoint, arrived.key);
         peers_.add_target(hello->self.endpoint, now());
         // Warn the sender that it may be a clone, by replying with an objection:
         // - `confirmed` if the group has other voters. They decide which process is admitted, so
@@ -253,12 +213,13 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         // - `suspected` if this member is the sole voter. Each process can then admit itself, so
         //   being admitted does not show which one is the original.
         using wire::Objection;
-        return discovery_.object(
-            from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
+        return parts_.discovery.object(
+            from, *hello,
+            parts_.is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
     }
     const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
-    if (reply == nullptr || !is_sole_durable_voter() ||
-        discovery_.asked_at(*reply) == base::long_ago)
+    if (reply == nullptr || !parts_.is_sole_durable_voter() ||
+        parts_.discovery.asked_at(*reply) == base::long_ago)
         return;
     Raft& raft = *group_.raft;
     if (outranks(context_, raft.commit_index(), from, *reply)) return;
@@ -273,7 +234,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
             peers_.add_target(reply->standing.leader_endpoint, now());
         if (!context_.life.is_admitted())
             context_.set_join_problem(problem + ": stop one of the two", true);
-        return discovery_.withhold_vote(*reply, 2 * context_.timing().election_max);
+        return parts_.discovery.withhold_vote(*reply, 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
     // Send no Farewell (leave message) when stopping. It would carry the id that both processes
@@ -288,32 +249,27 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     is_covered ? retire_copied_directory({}) : give_way_to({});
 }
 
-void GroupLoop::Impl::store_refusal(io::Refusal refusal) {
-    if (store_ != nullptr)
-        store_->write(++last_write_,
-                      {.refusal = std::make_shared<io::Refusal>(std::move(refusal))});
-}
-
 /// Stops using the data directory and the id for good. The member then exits or, with auto_repair,
 /// tries to rejoin under a new id.
-void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
+void RestartHandler::retire_copied_directory(MemberId detected_by) {
     context_.life.mark_as_copy();
-    store_refusal({copied_directory, true});
-    if (!context_.options.member.auto_repair || store_ == nullptr || context_.life.is_leaving())
-        return refuse(copied_directory, detected_by);
+    parts_.store_refusal({copied_directory, true});
+    if (!context_.options.member.auto_repair || parts_.store == nullptr ||
+        context_.life.is_leaving())
+        return transitions_.refuse(copied_directory, detected_by);
     const Raft& raft = *group_.raft;
     io::Remains remains{.problem = "it is an outdated copy or a clone",
                         .incarnation = group_.incarnation(),
                         .readable = raft.commit_index(),
                         .terms = raft.log().terms()};
-    give_up("the data directory is an outdated copy or a clone");
-    auto_repair_.begin(std::move(remains));
+    transitions_.give_up("the data directory is an outdated copy or a clone");
+    parts_.auto_repair.begin(std::move(remains));
 }
 
 /// Returns whether the leader's log has conflicted with this member's committed entries for 2 *
 /// election_max, while that leader held its lease. The lease must be confirmed by HelloReplies
 /// throughout: an Append can be forged, whereas a HelloReply must echo a fresh nonce.
-bool GroupLoop::Impl::is_overruled() {
+bool RestartHandler::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
     // Keep the recorded log conflict (`conflict_`) while no leader is known. A leader that was
@@ -324,7 +280,7 @@ bool GroupLoop::Impl::is_overruled() {
         if (id != conflict_.leader) conflict_ = {id, since};
     }
     const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
-    if (leader != nullptr) discovery_.verify(sender_.endpoint_of(conflict_.leader));
+    if (leader != nullptr) parts_.discovery.verify(parts_.sender.endpoint_of(conflict_.leader));
     // Warn the operator of a possible deadlock. The leader's log conflicts with this member's log.
     // This member gives up its log only once the leader holds a lease, but the leader may need this
     // member's support to get that lease.
@@ -349,11 +305,12 @@ bool GroupLoop::Impl::is_overruled() {
 /// Handles a leader whose log lacks some of this member's committed entries. That can happen after
 /// a data directory was restored from a backup. This member stops if it has a data directory, and
 /// otherwise abandons its incarnation.
-void GroupLoop::Impl::give_way_to(MemberId leader) {
+void RestartHandler::give_way_to(MemberId leader) {
     if (context_.run == 0)
-        return give_up("the leader's log conflicts with this member's committed entries");
+        return transitions_.give_up(
+            "the leader's log conflicts with this member's committed entries");
     const bool is_recoverable = context_.options.member.role == Role::member;
-    refuse(
+    transitions_.refuse(
         std::string("committed entries in the data directory conflict with the group's log: ") +
             (context_.options.spec.pair ? "both members of the pair have run alone, or " : "") +
             "this member or the others were restored from an outdated copy. This directory may "

@@ -1,12 +1,11 @@
-// Enters, recovers, abandons and leaves incarnations.
+#include "group/loop/transitions.h"
+
 #include <algorithm>
 #include <deque>
 #include <utility>
 
-#include "group/loop/loop_impl.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
-#include "group/membership/joining.h"
 
 namespace quorate::group {
 
@@ -19,7 +18,7 @@ constexpr std::size_t append_bytes = 32 * 1024;
 constexpr std::size_t appends_in_flight = 128;
 }  // namespace
 
-raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
+raft::Options Transitions::raft_options(Nanos withhold_until) {
     const Timing& timing = context_.timing();
     const MemberOptions& member = context_.options.member;
     const std::size_t chunk = context_.options.compaction.chunk_bytes;
@@ -52,9 +51,8 @@ raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
     return options;
 }
 
-void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
-                            std::unique_ptr<consensus::StateMachine> machine,
-                            Nanos withhold_until) {
+void Transitions::enter(std::shared_ptr<const raft::Snapshot> snapshot,
+                        std::unique_ptr<consensus::StateMachine> machine, Nanos withhold_until) {
     enter(std::make_unique<Raft>(raft_options(withhold_until), context_.time, std::move(snapshot)),
           std::move(machine));
     // Queue the age before the snapshot. A snapshot without an age looks like one that version
@@ -63,9 +61,9 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
     inside_->driver.begin();
 }
 
-void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
+void Transitions::recover(io::LogStore::Stored stored) {
     if (stored.refusal) return refuse(stored.refusal->reason);
-    if (stored.remains) return auto_repair_.begin(std::move(*stored.remains));
+    if (stored.remains) return parts_.auto_repair.begin(std::move(*stored.remains));
     const MemberOptions& member = context_.options.member;
     // A witness applies no application entries, so both changes of the role lose data. A former
     // witness lacks entries, and a former full member keeps a seat from which it may lead.
@@ -88,155 +86,120 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     context_.log_info("recovered from the data directory: this is run " +
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
-    sizes_.came_back(again.machine->coming_size());
-    timings_.recovered(again.machine->spec().timing);
-    armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions));
-    if (stored.rebooted) armed_actions_.note_reboot();
-    enter(std::make_unique<Raft>(raft_options(hold_off_.withhold_until()), context_.time,
+    parts_.sizes.came_back(again.machine->coming_size());
+    parts_.timings.recovered(again.machine->spec().timing);
+    parts_.armed_actions.begin_recovery(stored.acted, std::move(stored.settled_actions));
+    if (stored.rebooted) parts_.armed_actions.note_reboot();
+    enter(std::make_unique<Raft>(raft_options(parts_.hold_off.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
-    watch_.recovered();
+    parts_.watch.recovered();
     inside_->ages.recovered(stored.age);
-    timings_.extend_startup_wait();
-    armed_actions_.end_recovery();
+    parts_.timings.extend_startup_wait();
+    parts_.armed_actions.end_recovery();
     if (stored.rebooted) inside_->driver.note_reboot();
-    for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
+    for (const auto& [poll, action] : group_.machine->actions()) parts_.persist_if_missed(action);
     // Peers may have restarted at other endpoints, so a refused connection at a stored endpoint is
     // no evidence that the peer is dead.
     peers_.forget_endpoints();
     // Do not wait for the seeds to name the peers: an old copy must be exposed before the election.
-    watch_.greet_members();
+    parts_.watch.greet_members();
     // If the other members are down, only a sole voter's former endpoint leads to its original. A
     // copy of a group of one contacts no stored address, because it may be a deployment of its own.
     const MemberRecord* own = group_.find(context_.self);
-    if (own != nullptr && own->endpoint != sender_.own_endpoint() && is_sole_durable_voter() &&
-        group_.machine->spec().size > 1)
+    if (own != nullptr && own->endpoint != parts_.sender.own_endpoint() &&
+        parts_.is_sole_durable_voter() && group_.machine->spec().size > 1)
         peers_.add_target(own->endpoint, now());
     if (member.replay_from) replay(std::move(again));
-}
-
-void GroupLoop::Impl::persist_if_missed(const consensus::Action& action) {
-    if (!armed_actions_.is_by_former_clock(action)) return;
-    inside_->driver.note_act(action.terms.at);
-}
-
-void GroupLoop::Impl::persist_actions() {
-    if (store_ == nullptr || !inside_) return;
-    armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->driver.applied_index());
 }
 
 /// Stops this process from performing the timed actions that it has scheduled. If the member leaves
 /// the group for good, reports them as missed. If it remains a member or its disk is unusable, only
 /// suspends them, so that the next process can perform them or report their outcome.
-void GroupLoop::Impl::stop_actions() {
-    if (!disk_.is_usable()) return armed_actions_.suspend_all();
-    if (leaving_.stays_member()) {
-        armed_actions_.suspend_all();
+void Transitions::stop_actions() {
+    if (!parts_.disk.is_usable()) return parts_.armed_actions.suspend_all();
+    if (parts_.leaving.stays_member()) {
+        parts_.armed_actions.suspend_all();
     } else {
-        armed_actions_.disarm_all("this member has left the group");
+        parts_.armed_actions.disarm_all("this member has left the group");
     }
-    persist_actions();
-    armed_actions_.release_outcomes();
+    parts_.persist_actions();
+    parts_.armed_actions.release_outcomes();
 }
 
-void GroupLoop::Impl::replay(ReplayedLog again) {
+void Transitions::replay(ReplayedLog again) {
     std::deque<Event> events{Replay{again.from}};
     // Move the messages one by one, so that a replay of a million messages is not in memory twice.
     for (; !again.messages.empty(); again.messages.pop_front()) {
         ReplayedLog::ReplayedMessage& replayed = again.messages.front();
-        events.emplace_back(
-            message_of(std::move(replayed.message.message), replayed.message.index, replayed.term));
+        events.emplace_back(effects_.message_of(std::move(replayed.message.message),
+                                                replayed.message.index, replayed.term));
     }
     context_.outbox.replay(std::move(events), context_.options.member.mailbox_bytes);
 }
 
-void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
-                            std::unique_ptr<consensus::StateMachine> machine) {
+void Transitions::enter(std::unique_ptr<Raft> raft,
+                        std::unique_ptr<consensus::StateMachine> machine) {
     context_.life.apply(LifeEvent::enter);
     group_.enter(std::move(raft), std::move(machine));
-    group_clock_.enter(group_.incarnation(), context_.time);
-    sizes_.entered();
-    timings_.follow(0);
+    parts_.group_clock.enter(group_.incarnation(), context_.time);
+    parts_.sizes.entered();
+    parts_.timings.follow(0);
     context_.measurements.on_local_stall();
-    diagnostics_.elections().entered(now(), false);
-    founding_.reset();
-    joining_.stop();
-    hold_off_.forget_founding();
-    hold_off_.heard_of(group_.epoch());
-    watch_.entered();
-    leadership_.on_turn();
-    for (const MemberRecord& member : group_.roster()) meet(member);
+    parts_.diagnostics.elections().entered(now(), false);
+    parts_.founding.reset();
+    parts_.joining.stop();
+    parts_.hold_off.forget_founding();
+    parts_.hold_off.heard_of(group_.epoch());
+    parts_.watch.entered();
+    parts_.leadership.on_turn();
+    for (const MemberRecord& member : group_.roster()) effects_.meet(member);
     inside_.emplace(
-        context_, group_, peers_, sender_, failure_detector_, watch_, sizes_, action_clocks_,
-        proposer_, mailbox_, store_, last_write_,
+        context_, group_, peers_, parts_.sender, parts_.failure_detector, parts_.watch,
+        parts_.sizes, parts_.action_clocks, parts_.proposer, parts_.mailbox, parts_.store,
+        parts_.last_write,
         [this](std::uint64_t request) {
-            if (!client_proxy_.refused(request)) proposer_.stuck(request);
+            if (!parts_.client_proxy.refused(request)) parts_.proposer.stuck(request);
         },
         RaftDriver::Steps{
             .before_output =
                 [this] {
-                    publisher_.on_configuration();
-                    messages_.note_leader();
+                    parts_.publisher.on_configuration();
+                    parts_.messages.note_leader();
                 },
             .before_sending =
                 [this] {
-                    publisher_.withdraw_lease(group_.raft->lease_until());
-                    timekeeper_.on_raft_step();
+                    parts_.publisher.withdraw_lease(group_.raft->lease_until());
+                    parts_.timekeeper.on_raft_step();
                 },
-            .send = [this](const std::vector<raft::Outgoing>& messages) { send_raft(messages); },
-            .take_effect = [this](consensus::Effect& effect) { take_effect(effect); },
-            .take_run = [this](consensus::OrderedRun& run) { take_run(run); },
-            .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
-    proposer_.entered(inside_->appender, inside_->forwarder);
+            .send =
+                [this](const std::vector<raft::Outgoing>& messages) {
+                    raft_sender_.send(messages);
+                },
+            .take_effect = [this](consensus::Effect& effect) { effects_.take_effect(effect); },
+            .take_run = [this](consensus::OrderedRun& run) { effects_.take_run(run); },
+            .take_state =
+                [this](const raft::Snapshot& snapshot) { effects_.take_state(snapshot); }});
+    parts_.proposer.entered(inside_->appender, inside_->forwarder);
     inside_->own_votes.on_late_vote(
-        [this](PollId poll, PollAnswer answer) { poll_recorder_.voted_late(poll, answer); });
-    armed_actions_.restored(*group_.machine, {});
-    client_proxy_.reset();
+        [this](PollId poll, PollAnswer answer) { parts_.poll_recorder.voted_late(poll, answer); });
+    parts_.armed_actions.restored(*group_.machine, {});
+    parts_.client_proxy.reset();
     context_.status_changed();
     if (!group_.has(context_.self)) return;
-    report_joined();
-    poll_recorder_.restored();
+    effects_.report_joined();
+    parts_.poll_recorder.restored();
     inside_->own_votes.ask_for_missed({});
-}
-
-/// Records the endpoint and run that the roster lists for `member`.
-void GroupLoop::Impl::meet(const MemberRecord& member) {
-    missing_.met(member);
-    // Skip an outdated record: the member has restarted since, and has announced its current
-    // endpoint itself.
-    if (sender_.has_started_since(member)) return;
-    if (member.id == context_.self && context_.run > 0 &&
-        context_.lineage.excludes(member.start())) {
-        context_.life.mark_as_copy();
-    } else if (member.id == context_.self && member.run >= context_.run) {
-        context_.life.admit();
-        context_.set_join_problem({});
-    }
-    notice_start(member.id, member.start());
-    if (member.id != context_.self) discovery_.meet(member);
-}
-
-void GroupLoop::Impl::report_joined() {
-    context_.life.apply(LifeEvent::join);
-    context_.set_join_problem({});
-    sizes_.joined();
-    if (group_.raft) timings_.extend_startup_wait();
-    joining_.stop();
-    context_.log_info("joined the group, which has " + std::to_string(group_.roster().size()) +
-                      " members");
-    context_.outbox.post(Joined{group_.incarnation(), publisher_.status().members});
-    if (!context_.is_leaderless()) watch_.report_quorum();
-    messages_.admit_waiting();
 }
 
 /// Abandons the incarnation. This member takes a new id, but stays bound by the leases that it has
 /// granted: it supports no leader of another incarnation until they have expired.
-void GroupLoop::Impl::give_up(const std::string& why) {
+void Transitions::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     const bool carries_state = group_.inheritance.has_value();
     const bool survives = carries_state || (!context_.options.spec.durable &&
-                                            state_survives(context_, group_, peers_, watch_));
+                                            state_survives(context_, group_, peers_, parts_.watch));
     const bool discards_state = !survives && holds_state(group_);
     const std::string line =
         "resetting the group (abandoning its incarnation): " + why +
@@ -246,35 +209,36 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     const bool may_lose_writes =
         discards_state || (carries_state && !other_voters_left_cleanly(context_, group_, peers_));
     may_lose_writes ? context_.log_warning(line) : context_.log_info(line);
-    if (watch_.has_had_founders_for(context_.timing().election_max)) founding_.skip_wait();
+    if (parts_.watch.has_had_founders_for(context_.timing().election_max))
+        parts_.founding.skip_wait();
     const IncarnationId previous = group_.incarnation();
-    hold_off_.back(previous, promised_until());
+    parts_.hold_off.back(previous, parts_.promised_until());
     withdraw_leases();
-    sizes_.keep_largest_size();
+    parts_.sizes.keep_largest_size();
     // Send Farewell, so that peers need not wait for the old id to time out. Send none while the
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
-        if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept() ||
+        if (id == context_.self || peers_.is_dead(id) || parts_.leadership.is_kept() ||
             context_.life.is_copy())
             continue;
-        sender_.send_to(id, farewell_to(id, survives));
+        parts_.sender.send_to(id, farewell_to(id, survives));
     }
-    watch_.report_leader_lost();
-    diagnostics_.elections().left(now());
+    parts_.watch.report_leader_lost();
+    parts_.diagnostics.elections().left(now());
     inside_->own_votes.fail_early(ErrorCode::lost,
                                   "the group was reset, and its open polls were lost");
     inside_->syncs.fail_all(ErrorCode::no_quorum,
                             "the group was reset: retry when this member has joined again");
     for (const auto& [id, poll] : group_.machine->open_polls())
         inside_->own_votes.report_lost(poll);
-    armed_actions_.disarm_all("the group was reset after the action was agreed");
-    persist_actions();
-    armed_actions_.release_outcomes();
-    proposer_.fail_all("the group was reset before the request's outcome was known");
-    fail_early_requests(ErrorCode::no_quorum,
-                        "the group was reset before the request was sent to a leader");
+    parts_.armed_actions.disarm_all("the group was reset after the action was agreed");
+    parts_.persist_actions();
+    parts_.armed_actions.release_outcomes();
+    parts_.proposer.fail_all("the group was reset before the request's outcome was known");
+    commands_.fail_early_requests(ErrorCode::no_quorum,
+                                  "the group was reset before the request was sent to a leader");
     inside_->leadership_transfer.fail("the group was reset during the leadership transfer");
-    questions_.end_all(
+    parts_.questions.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
     // Before peers abandon this incarnation too, they need to know whether it may have committed
@@ -284,23 +248,23 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // Having no application data proves that no write was acknowledged, except on:
     // - a witness, which acknowledges writes without storing their data;
     // - a clone, whose original may have acknowledged writes under the same id.
-    const bool had_no_data = watch_.is_empty() && !context_.life.is_copy() &&
+    const bool had_no_data = parts_.watch.is_empty() && !context_.life.is_copy() &&
                              context_.options.member.role == Role::member;
     const MemberId former = context_.self;
     // An unapplied RaiseEpoch may be committed, and inherit() applies it. If the next
     // incarnation had the same epoch, its change numbers could be below the inherited ones.
-    hold_off_.heard_of(group_.latest_epoch());
+    parts_.hold_off.heard_of(group_.latest_epoch());
     leave_incarnation(LifeEvent::abandon);
     group_.shows_last_registry = survives;
     reset_identity();
     if (had_no_data) context_.self = derive_id(context_.self, former);
-    joining_.stop();
-    founding_.restart_wait();
+    parts_.joining.stop();
+    parts_.founding.restart_wait();
     // In a volatile group, wait half a heartbeat before proposing to found the group again. The
     // peers are already known, but they reject the proposal until a Hello has announced this
     // member's new id.
-    founding_.may_try_after(context_.options.spec.durable ? Nanos{}
-                                                          : context_.timing().heartbeat / 2);
+    parts_.founding.may_try_after(context_.options.spec.durable ? Nanos{}
+                                                                : context_.timing().heartbeat / 2);
     // Peers may also have taken new ids, so send a Hello to every endpoint.
     peers_.rediscover(now());
     context_.status_changed();
@@ -308,30 +272,30 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 }
 
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
-void GroupLoop::Impl::leave_incarnation(LifeEvent event) {
+void Transitions::leave_incarnation(LifeEvent event) {
     // The next epoch may be greater by only 1, so allow for the change numbers of a long log.
     const raft::Index last = group_.raft ? group_.raft->log().last_index() : 0;
-    hold_off_.heard_of(
+    parts_.hold_off.heard_of(
         std::min(group_.epoch() + (last >> consensus::change_index_bits), consensus::max_epoch));
     context_.set_join_problem({});
-    poll_recorder_.will_give_up();
-    pair_.left();
-    if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
+    parts_.poll_recorder.will_give_up();
+    parts_.pair.left();
+    if (inside_) parts_.machine_publisher.publish(inside_->driver.applied_index(), false);
     inside_.reset();
     group_.leave();
     context_.life.apply(event);
-    proposer_.left();
-    watch_.left();
-    client_proxy_.reset();
+    parts_.proposer.left();
+    parts_.watch.left();
+    parts_.client_proxy.reset();
 }
 
 /// Takes a new id, which no peer knows yet, and resets the per-peer state of Links, Messages and
 /// FailureDetector.
-void GroupLoop::Impl::reset_identity() {
+void Transitions::reset_identity() {
     context_.take_another_id();
-    links_.reset();
-    messages_.reset();
-    failure_detector_.forget_all();
+    parts_.links.reset();
+    parts_.messages.reset();
+    parts_.failure_detector.forget_all();
     // A member without a data directory also forgets its peers' run numbers. The peers may have
     // been restored from backups, and would then be ignored because their run numbers are lower.
     if (context_.run == 0) peers_.forget_runs();
@@ -339,77 +303,68 @@ void GroupLoop::Impl::reset_identity() {
 
 /// Withdraws the component's leader lease and session lease. Call it before sending any message
 /// that lets another member take over leadership or this member's locks.
-void GroupLoop::Impl::withdraw_leases() {
-    publisher_.withdraw_lease();
+void Transitions::withdraw_leases() {
+    parts_.publisher.withdraw_lease();
     if (inside_) inside_->session_lease.withdraw();
 }
 
 /// Reports that the group has permanently refused this member, and stops the member.
-void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
+void Transitions::refuse(const std::string& why, MemberId by) {
     const std::string by_member = by ? " by member " + by.hex().substr(0, 8) : "";
     context_.log_warning("refused" + by_member + ": " + why);
     context_.outbox.post(Refused{why});
     finish();
 }
 
-void GroupLoop::Impl::continue_leaving() {
-    go_on_with_requests();  // Requests that waited for the first leader must precede the Leave.
-    const Leaving::Step step = leaving_.advance();
-    if (step == Leaving::Step::done) return finish();
-    if (step != Leaving::Step::drain_messages || !leaving_.drain().is_slow()) return;
-    // Release any leader lease now, so that a slow receiver does not delay the next leader.
-    publisher_.withdraw_lease();
-    leadership_.resign(leaving_.next_deadline() - now());
-}
-
-void GroupLoop::Impl::finish() {
-    if (finished()) return;
+void Transitions::finish() {
+    if (context_.life.has_stopped()) return;
     withdraw_leases();
-    mirrors_.stop();
+    parts_.mirrors.stop();
     send_farewell();
-    if (inside_) watch_.report_leader_lost();
+    if (inside_) parts_.watch.report_leader_lost();
     stop_actions();
-    proposer_.finished();
+    parts_.proposer.finished();
     if (inside_) {
         inside_->own_votes.fail_early(ErrorCode::left,
                                       "this member left the group before it could cast the vote");
         inside_->leadership_transfer.fail(
             "this member left the group before the leadership transfer completed");
     }
-    questions_.end_all(ErrorCode::left,
-                       "this member left the group before the question was answered");
-    fail_early_requests(ErrorCode::left,
-                        "this member left the group before the request was sent to a leader");
-    if (leaving_.request() != 0) context_.done(leaving_.request());
+    parts_.questions.end_all(ErrorCode::left,
+                             "this member left the group before the question was answered");
+    commands_.fail_early_requests(
+        ErrorCode::left, "this member left the group before the request was sent to a leader");
+    if (parts_.leaving.request() != 0) context_.done(parts_.leaving.request());
     context_.log_info("this member has stopped");
     if (inside_) {
         inside_->syncs.fail_all(ErrorCode::left,
                                 "this member left the group before the sync completed");
         inside_->driver.persist_applied();
-        if (disk_.is_usable()) inside_->ages.store_age();
+        if (parts_.disk.is_usable()) inside_->ages.store_age();
     }
     leave_incarnation(LifeEvent::stop);
     group_.members_met.clear();
     context_.status_changed();
-    if (program_) {
+    if (parts_.program) {
         // The process may go on serving these metrics.
         context_.measurements.values().program_state = "failed";
-        diagnostics_.publish_metrics();
+        parts_.diagnostics.publish_metrics();
     }
-    diagnostics_.publish_elections();
-    client_proxy_.publish();
-    publisher_.publish();
+    parts_.diagnostics.publish_elections();
+    parts_.client_proxy.publish();
+    parts_.publisher.publish();
 }
 
-wire::Farewell GroupLoop::Impl::farewell_to(MemberId id, bool clean) const {
-    return {group_.term(), clean, messages_.sent_to(id).count};
+wire::Farewell Transitions::farewell_to(MemberId id, bool clean) const {
+    return {group_.term(), clean, parts_.messages.sent_to(id).count};
 }
 
-void GroupLoop::Impl::send_farewell() {
+void Transitions::send_farewell() {
     if (context_.is_leaderless()) {
-        return leaderless_.send_farewell([this](MemberId id) { return farewell_to(id, false); });
+        return parts_.leaderless.send_farewell(
+            [this](MemberId id) { return farewell_to(id, false); });
     }
-    if (!inside_ || leadership_.is_kept() || context_.life.is_copy()) return;
+    if (!inside_ || parts_.leadership.is_kept() || context_.life.is_copy()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     // If this member's Leave is committed, all members learn of it from the log. Then only the
     // voters need a Farewell, which lets them hold the next election without delay.
@@ -417,10 +372,10 @@ void GroupLoop::Impl::send_farewell() {
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
         if (leave_committed && (!configuration.is_voter(member.id) ||
-                                (configuration.is_large() && !links_.monitors(member.id))))
+                                (configuration.is_large() && !parts_.links.monitors(member.id))))
             continue;
-        sender_.send(member.id, sender_.endpoint_of(member.id),
-                     farewell_to(member.id, context_.life.is_leaving()));
+        parts_.sender.send(member.id, parts_.sender.endpoint_of(member.id),
+                           farewell_to(member.id, context_.life.is_leaving()));
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // Also notify evicted voters, unless they have been silent: flushing a link to a silent
@@ -428,7 +383,7 @@ void GroupLoop::Impl::send_farewell() {
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
-            sender_.send_to(id, farewell_to(id, context_.life.is_leaving()));
+            parts_.sender.send_to(id, farewell_to(id, context_.life.is_leaving()));
         }
     }
 }
