@@ -9,7 +9,7 @@
 # All members must apply an entry identically. So a field may be appended to a struct under the same
 # version only if a member that ignores the field still reaches the same state. Any other change,
 # including a new kind of command, requires a new protocol level (newest_level in
-# src/consensus/commands.h), and is written only after the group has raised its level
+# src/consensus/levels.h), and is written only after the group has raised its level
 # (Command.moveOn). Never renumber fields.
 #
 # Times are in nanoseconds unless the field's name ends in Ms. An id is 128 bits, stored as two
@@ -44,7 +44,7 @@ struct MemberRecord {
   properties @5 :List(Property);  # sorted by name
   run @6 :UInt64;                 # start count of a durable member; 0 for a volatile member
   level @7 :UInt16 = 1;           # newest protocol level that the member supports, but at most 6
-  token @8 :UInt32;               # a random number for `run`; 0 if the member or its leader is below level 6
+  token @8 :UInt32;               # a random number for `run`; 0 if volatile, and in data from below level 6
 }
 
 struct Property {
@@ -95,7 +95,7 @@ struct Founding {
   roster @4 :List(MemberRecord);
   # Number of timing changes, including those of earlier incarnations; requires protocol level 3.
   retimings @5 :UInt32;
-  # The group starts with a seat for every member, whatever `spec.maxVoters` is. All founders support protocol level 6.
+  # The group starts with a seat for every member, whatever `spec.maxVoters` is.
   allVote @6 :Bool;
 }
 
@@ -129,8 +129,7 @@ struct Command {
     # Holds the log index of the Retime entry.
     finishRetime @19 :UInt64;
     controlMachine @20 :ControlMachine;  # requires protocol level 4
-    # A poll with `minYes`; requires protocol level 5. It is a separate command so that an older
-    # leader rejects it instead of ignoring the minimum.
+    # A poll with `minYes`; requires protocol level 5.
     openPollWithMinimum @21 :OpenPoll;
     # Raises the epoch of fencing tokens to this value, and the protocol level to 6.
     raiseEpoch @22 :UInt64;
@@ -144,7 +143,7 @@ struct Leave {
   }
   reason @2 :Departure;
   # How many unreplicated messages the member has sent to each receiver in this run. These fields
-  # change no replicated state, so members below level 5 can ignore them.
+  # change no replicated state.
   run @3 :UInt64;
   sent @4 :List(SentCount);
 }
@@ -190,7 +189,7 @@ struct ControlMachine {
   report @5 :SnapshotReport;   # for `report`
   offset @6 :UInt64;           # for `upload`: the position of `data` in the snapshot
   data @7 :Data;
-  # An `abandon` of checkpoint 0 is an annotation, which members of level 4 ignore.
+  # An `abandon` of checkpoint 0 is an annotation.
   note @8 :ReplicaNote;        # replaces the sender's note
   waived @9 :List(UInt64);     # the sender's commands that it will never acknowledge; ascending
   closed @10 :Bool;            # deletes the sender's note
@@ -512,7 +511,7 @@ struct UserMachine {
   reports @9 :List(SnapshotReport);
   chosen @10 :SnapshotReport;
   uploadBytes @11 :UInt64;        # the length of the chosen snapshot's prefix that has been uploaded
-  # Members of level 4 drop the following fields:
+  # Data of level 4 may lack the following fields:
   notes @12 :List(ReplicaNote);   # sorted by replica
   waived @13 :List(UInt64);       # ascending
   createdAt @14 :UInt64;          # 0 if the machine was created below level 5
@@ -522,10 +521,10 @@ struct UserMachine {
   submitterVersionAfter @17 :UInt32;
   commonVersionAfter @18 :UInt32;
   claims @19 :List(ReplyClaim);
-  # Members of level 5 drop the following fields:
+  # Data of level 5 may lack the following fields:
   absentVersions @20 :List(UInt32);  # of the replicas that are expected to return; ascending
   unseen @21 :UInt32;             # the full members that may still announce their first replica
-  lostObservers @22 :List(UInt32);  # the versions of evicted observers; ascending; dropped by 0.3.0
+  lostObservers @22 :List(UInt32);  # the versions of evicted observers; ascending
 }
 
 struct Retiming {

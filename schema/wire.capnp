@@ -11,7 +11,7 @@
 #
 # Protocol versions:
 #   1  first version; not frozen before the first release.
-# A field or body type may be appended under the same version if older members can safely ignore it,
+# A field or body type may be appended under the same version if the previous release can safely ignore it,
 # or if it is sent only in groups whose protocol level includes it (Command.moveOn in log.capnp).
 # Avoid ever adding a second version, because members with different versions cannot communicate.
 # Never renumber fields.
@@ -74,14 +74,13 @@ struct Frame {
     # keep them alive.
     keepClients @37 :Clients;
     clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
-    # These two are sent only to members that support protocol level 4, whatever the group's level.
     mirrorRequest @39 :MirrorRequest;
     mirrorBlock @40 :MirrorBlock;
   }
   run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
   # The receiver's start count as the sender knows it; 0 if volatile or unknown.
   receiverRun @36 :UInt64;
-  token @41 :UInt32;            # a random number for `run`; 0 if the sender is volatile or below level 6
+  token @41 :UInt32;            # a random number for `run`; 0 if the sender is volatile
 }
 
 # ---- peer discovery ----
@@ -91,7 +90,7 @@ struct Introduction {
   endpoint @1 :Text;
   role @2 :Log.Role;
   level @3 :UInt16 = 1;         # as MemberRecord.level in log.capnp
-  # A hash of the sender's authorized keys; 0 without keys, and before version 0.4.0. Only a Hello or its reply has it,
+  # A hash of the sender's authorized keys; 0 without keys. Only a Hello or its reply has it,
   # because a beacon is not encrypted. It fills a gap in this struct, so it costs no bytes.
   keysDigest @4 :UInt32;
   application @5 :Application;  # null if the sender belongs to none, and before version 0.5.0
@@ -133,15 +132,15 @@ struct Standing {
   retimings @13 :UInt32;
   # The time since the sender started, if it has not yet been in an incarnation. Otherwise 0.
   uptimeMs @14 :UInt32;
-  # Members below protocol level 6 do not set the following fields.
   tokenEpoch @15 :UInt64;       # the epoch of the incarnation's fencing tokens; 0 before its first commit
   recovered @16 :Bool;          # `quorate recover` created the incarnation
   empty @17 :Bool;              # for a durable group: the sender has no application data
-  # Set from version 0.4.0: in every reply, and in a Hello to a peer outside the sender's roster.
+  # Set in every reply, and in a Hello to a peer outside the sender's roster.
   seniority @18 :Seniority;
-  # The newest protocol level that the sender supports, if that exceeds Introduction.level. Otherwise 0.
+  # The newest protocol level that the sender supports; 0 if that is below 7.
   newestLevel @19 :UInt16;
   tieBreaker @20 :Bool;         # MemberOptions::tie_breaker
+  level @21 :UInt16;            # the incarnation's protocol level; 0 from release 0.4.0
 }
 
 # Decides which incarnation survives a split (docs/internals/protocol.md, Split).
@@ -181,7 +180,7 @@ struct Hello {
   spec @2 :Log.GroupSpec;
   nonce @3 :UInt64;
   contacts @4 :List(Contact);
-  provenance @5 :Provenance;    # set by durable members from protocol level 6
+  provenance @5 :Provenance;    # set by durable members
 }
 
 # Lets members recognize copies of data directories. The last four fields are set only in a reply.
@@ -193,7 +192,7 @@ struct Provenance {
   commit @3 :UInt64;
   terms @4 :List(TermSpan);
   # From a lease holder to a member that only joins: how many entries up to `commit` are on the disk
-  # of no live member that stores data. Set from version 0.4.0.
+  # of no live member that stores data.
   unstored @5 :UInt64;
 
   enum Objection { none @0; suspected @1; confirmed @2; }
@@ -258,7 +257,7 @@ struct JoinReply {
   answer @3 :Answer;
   leaderEndpoint @4 :Text;
   reason @5 :Text;
-  refusal @6 :UInt8;  # wire::JoinReply::Refusal; 0 from 0.3.0 and earlier
+  refusal @6 :UInt8;  # wire::JoinReply::Refusal
 
   enum Answer { pending @0; redirect @1; noLeader @2; refused @3; }
 }
@@ -357,7 +356,7 @@ struct Tick {
   askedNs @2 :Int64;
   heardNs @3 :Int64;
   takesReports @4 :Bool;        # the leader advances its clock to a later time in AppendReply.clock
-  # The median of the voters' wall clocks (base::ClockMedian). Older members ignore it.
+  # The median of the voters' wall clocks (base::ClockMedian).
   hasMedian @5 :Bool;
   isTai @6 :Bool;               # false for CLOCK_REALTIME
   medianOffsetNs @7 :Int64;     # the median minus group time
@@ -366,8 +365,7 @@ struct Tick {
   medianScatterNs @10 :Int64;
 }
 
-# A member's estimate of the group clock when it sent the frame. Added with protocol level 5; older
-# members ignore it.
+# A member's estimate of the group clock when it sent the frame.
 struct ClockReport {
   timeNs @0 :Int64;
   errorNs @1 :Int64;
@@ -531,7 +529,7 @@ struct Farewell {
   # If such departures cost a volatile group its quorum, the remaining members carry the registry
   # over to the next incarnation. Always false in a leaderless group.
   clean @1 :Bool;
-  # How many unreplicated messages the sender has sent to the receiver; 0 from a sender below level 5.
+  # How many unreplicated messages the sender has sent to the receiver.
   messages @2 :UInt64;
 }
 
@@ -550,9 +548,9 @@ struct Inspect {
   # snapshot.
   view @6 :UInt64;
   parts @7 :List(Log.RegistryPart);  # for `change`: the transaction to apply
-  polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
+  polls @8 :Bool;               # for `status`: return poll records instead
   paced @9 :Bool;               # for `registry`: the member may shorten pages to suit the link
-  continueAlone @10 :Bool;      # for `status`: call Group::continue_alone(); an older member returns its status
+  continueAlone @10 :Bool;      # for `status`: call Group::continue_alone()
   # For `registry`: if nonzero, the read must be linearizable, and may wait this long for the leader.
   syncWithinMs @11 :UInt32;
 

@@ -29,7 +29,7 @@ std::string readable_path(const PathStatus& path) {
     std::ostringstream text;
     text << path.name << " at " << path.endpoint << ": " << to_string(path.state);
     if (path.state == PathState::tcp_only) {
-        text << " (UDP is blocked, a UDP port is taken, or the peer is older)";
+        text << " (UDP is blocked, or a UDP port is taken)";
     } else if (path.state == PathState::up) {
         text << std::fixed << std::setprecision(2) << ", round trip "
              << std::chrono::duration<double, std::milli>(path.round_trip).count() << " ms, loss "

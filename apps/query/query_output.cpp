@@ -91,11 +91,6 @@ std::string_view reason_of(ElectionTrigger trigger) {
     return "";
 }
 
-/// An older member doesn't tell it.
-Json endpoint_or_null(const MemberInfo& member) {
-    return member.endpoint.empty() ? Json() : Json(member.endpoint);
-}
-
 std::size_t characters_in(std::string_view utf8) {
     return static_cast<std::size_t>(
         std::ranges::count_if(utf8, [](char byte) { return (byte & 0xc0) != 0x80; }));
@@ -185,7 +180,7 @@ std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
             members.push_back({{"id", member.id.hex()},
                                {"name", member.name},
                                {"role", to_string(member.role)},
-                               {"endpoint", endpoint_or_null(member)}});
+                               {"endpoint", member.endpoint}});
         }
         all.push_back({{"group", group.group},
                        {"incarnation", id_or_null(group.incarnation)},
@@ -299,11 +294,9 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     }
     if (!status.beacon_problem.empty())
         text << "beacon       " << support::escaped(status.beacon_problem) << '\n';
-    // A member before version 0.4.0 reports only `join_problem`.
-    const std::string& waiting =
-        status.waiting_for.empty() ? status.join_problem : status.waiting_for;
-    if (!waiting.empty()) {
-        text << "waiting      " << judged(false, translate_option_names(waiting)) << '\n';
+    if (!status.waiting_for.empty()) {
+        text << "waiting      " << judged(false, translate_option_names(status.waiting_for))
+             << '\n';
     } else if (!status.leader && !is_leaderless) {
         text << "waiting      " << judged(false, "for a leader: start or reconnect the others")
              << '\n';
@@ -369,7 +362,7 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
                        {"voter", member.voter},
                        {"alive", member.alive},
                        {"leader", member.id == inspected.status.leader},
-                       {"endpoint", endpoint_or_null(member)}});
+                       {"endpoint", member.endpoint}});
         if (const auto program = standby::program_of(member, inspected.status))
             add_program(all.back(), *program);
         if (standby::is_tie_breaker(member)) all.back()["tie_breaker"] = true;

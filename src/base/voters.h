@@ -1,4 +1,4 @@
-// Defines the voter limits that keep a group compatible with members below protocol level 6
+// Defines the limit and the encoding of GroupSpec::max_voters
 // (docs/decisions/039-every-member-votes.md).
 #pragma once
 
@@ -6,13 +6,11 @@
 
 namespace quorate::base {
 
-/// The largest value allowed for GroupSpec::max_voters, apart from the default (no limit). Members
-/// below protocol level 6 cannot decode a configuration with more voters than this.
+/// The largest value allowed for GroupSpec::max_voters, apart from the default (no limit).
 inline constexpr std::uint32_t max_explicit_voters = 15;
 
 /// Returns the value of max_voters to send to peers and to store on disk. The default (no limit) is
-/// written as 7, because 7 is the default of older members (below protocol level 6). Old and new
-/// members that both use the default therefore have equal GroupSpecs.
+/// written as 7, which stored specs hold and release 0.4.0 expects.
 constexpr std::uint32_t exchanged_max_voters(const GroupSpec& spec) {
     return spec.max_voters == GroupSpec::max_size ? 7 : spec.max_voters;
 }

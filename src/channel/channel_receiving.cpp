@@ -90,7 +90,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
             // Acknowledge it like the original. This also detects a failure of TCP's path, because
             // acknowledgements go out on every path.
             schedule_stream_ack(false, now);
-        } else if (packet.position > 0) {  // Release 0.3.0 pads some probes with data at 0.
+        } else {
             incoming_.route = Route::datagrams;
         }
     }

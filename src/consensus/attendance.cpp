@@ -31,7 +31,7 @@ bool Attendance::apply_to(OpenPoll& poll) const {
     const bool is_majority = poll.kind == Voting::majority;
     const std::uint32_t counted = is_majority ? less(absent, arbiters) : absent;
     const std::uint32_t all = electorate + counted;
-    // Without absent members, the poll's kind says it all, and the group's level can stay.
+    // Without absent members, the poll's kind determines the threshold.
     const std::uint32_t min_yes = counted == 0 ? 0 : is_majority ? all / 2 + 1 : all;
     const bool changes = poll.absent != counted || poll.min_yes != min_yes;
     poll.absent = counted;

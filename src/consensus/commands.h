@@ -13,6 +13,7 @@
 #include "base/start.h"
 #include "base/time.h"
 #include "consensus/clients.h"
+#include "consensus/levels.h"
 #include "consensus/machine_commands.h"
 #include "quorate/events.h"
 #include "quorate/id.h"
@@ -20,36 +21,6 @@
 #include "registry/changes.h"
 
 namespace quorate::consensus {
-
-/// By which rules a group's log is written and read. A later version of the library adds a level
-/// with whatever members of an older one could not read. A group goes by the newest that all its
-/// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
-inline constexpr std::uint16_t newest_level = 7;
-/// The limit of MemberRecord::level. A leader of 0.3.0 that finds more in every record raises the
-/// group to that level and then refuses itself, so a rollback would stop the group. Members
-/// announce later levels in their Hellos.
-inline constexpr std::uint16_t newest_roster_level = 6;
-/// The level that adds pairs, and removes tie-breakers from the electorate of polls.
-inline constexpr std::uint16_t level_of_pairs = 7;
-/// The level that adds a seat for every member, and RaiseEpoch.
-inline constexpr std::uint16_t level_of_fleets = 6;
-/// The level from which a member has start tokens. They need no level of the group.
-inline constexpr std::uint16_t level_of_start_tokens = 6;
-/// The level that adds OpenPoll::min_yes.
-inline constexpr std::uint16_t level_of_min_yes = 5;
-/// From which on a group can change its timing.
-inline constexpr std::uint16_t level_of_retiming = 3;
-/// The level that adds user state machines.
-inline constexpr std::uint16_t level_of_machines = 4;
-/// The level that adds versions and the removal of user state machines.
-inline constexpr std::uint16_t level_of_machine_versions = 5;
-/// Returns the level that a group adopts by itself if all its members support `supported`. A group
-/// adopts the levels from level_of_machines on only when a command needs them, so that it otherwise
-/// keeps admitting older members. After a rollback, `supported` can exceed this release's, because
-/// the roster still lists the levels of the newer release.
-constexpr std::uint16_t automatic_level(std::uint16_t supported) {
-    return supported < level_of_machines ? supported : level_of_machines - 1;
-}
 
 /// What the roster knows of a member.
 struct MemberRecord {
@@ -65,8 +36,7 @@ struct MemberRecord {
     base::Start start() const { return {run, token}; }
     bool operator==(const MemberRecord&) const = default;
 };
-/// Returns the property that marks a tie-breaker. Unlike a new field, it survives a snapshot or a
-/// Join that passes through release 0.3.0.
+/// Returns the property that marks a tie-breaker.
 Property tie_breaker_property();
 bool is_tie_breaker(const MemberRecord& member);
 inline constexpr std::size_t max_properties = 16;
@@ -145,8 +115,6 @@ struct OpenPoll {
     /// The planned members that count as not yes. If it is not 0, Attendance has set `min_yes`.
     std::uint32_t absent = 0;
 };
-/// Returns the error for a poll with `min_yes` in a group that cannot adopt level_of_min_yes.
-Error min_yes_unsupported();
 struct CastVote {
     PollId poll;
     MemberId voter;
@@ -194,8 +162,6 @@ struct Retime {
 struct FinishRetime {
     std::uint64_t since = 0;  ///< index of the Retime
 };
-/// Why a group at `level` can't be asked for that; nothing: it can. Errors: refused.
-std::optional<Error> find_refusal_of_retiming(std::uint16_t level);
 
 inline constexpr std::size_t max_identities = 16;
 /// Changes the registry: all parts, in their order, or none.
@@ -214,17 +180,9 @@ struct ChangeRegistry {
     std::optional<Turn> client = {};
 };
 
-/// The outcome of a change that must not go into the log of a group at `level`, because members
-/// could not read it there, or not send it. Nothing: it may. Errors: bad_argument, too_large, and
-/// refused where it takes a later level.
-std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change, std::uint16_t level);
-/// Whether members of that level can read it.
-inline bool is_known_at(std::uint16_t level, const registry::Part& part) {
-    return level >= 2 || !std::holds_alternative<registry::SetStat>(part);
-}
-inline std::size_t max_data_bytes_at(std::uint16_t level) {
-    return level >= 2 ? registry::max_data_bytes : registry::max_data_bytes_of_level_1;
-}
+/// Returns the outcome of a change that members could not decode or send, or nullopt if the change
+/// may go into the log. Errors: bad_argument, too_large.
+std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change);
 
 /// A session for a client that `from` serves: a new one, or one that goes on there.
 struct OpenClient {
@@ -258,15 +216,13 @@ struct Expire {
     std::uint64_t children_at = 0;
 };
 
-/// The leader's: all in the roster understand that level, and the group goes by it from here on.
-/// Who doesn't is let in no more.
+/// Raises the group's protocol level. Only the leader appends it.
 struct RaiseLevel {
     std::uint16_t level = 0;
 };
 
 /// Raises the epoch of fencing tokens, so that they exceed those of another incarnation.
-/// It also raises the level to level_of_fleets, and has no effect unless the
-/// whole roster supports that.
+/// It also raises the level to level_of_fleets, and has no effect if that fails.
 struct RaiseEpoch {
     std::uint64_t epoch = 0;
 };

@@ -26,10 +26,6 @@ struct AddressedCommand {
     std::string_view machine;
     std::string_view command;
 
-    /// Returns whether `data` encodes the removal of a machine. In a removal, `machine` is empty
-    /// and `command` holds the machine's name.
-    static bool is_removal(std::string_view data) { return data.starts_with('\0'); }
-
     static constexpr std::size_t max_header_bytes = aligned_size(1 + 64);
     std::size_t size() const { return aligned_size(1 + machine.size()) + command.size(); }
     /// Writes size() bytes.
@@ -116,7 +112,7 @@ struct ReplicaNote {
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
     /// True if Replicated::common_version() on this replica also counts stopped replicas
-    /// (UserMachine::Control::absent). Only releases before 0.3.0 send false.
+    /// (UserMachine::Control::absent). False only in data from below level 6.
     bool awaits_absent = false;
     /// If nonzero, the replica's real version. `version` is then the one to which it may fall back.
     std::uint32_t unconfirmed_version = 0;
@@ -158,8 +154,7 @@ struct ControlMachine {
     Payload data = {};
 
     // The following fields form an *annotation*: information about replicas, not a checkpoint step.
-    // Members of protocol level 4 do not know annotations. An annotation is therefore encoded as
-    // Step::abandon for checkpoint 0, which they ignore because that checkpoint never exists.
+    // An annotation is encoded as Step::abandon for checkpoint 0, which never exists.
     std::optional<ReplicaNote> note = {};
     /// The indexes, in ascending order, of the sender's own commands that it *waives*: it promises
     /// never to report them to the application as successful. A snapshot may therefore safely lack
@@ -186,7 +181,6 @@ struct ControlMachine {
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }
-    bool has_version() const { return report.version != 0 || (note && note->version != 0); }
 };
 
 }  // namespace quorate::consensus

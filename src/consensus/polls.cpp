@@ -27,12 +27,6 @@ Payload keep(std::string topic) {
 
 }  // namespace
 
-Error min_yes_unsupported() {
-    return {ErrorCode::refused,
-            "min_yes needs protocol level 5, but a member of the group runs an older version of "
-            "Quorate: upgrade all members"};
-}
-
 bool Poll::count(const CastVote& vote) {
     if (!waits_for(vote.voter)) return false;
     Ballot& ballot = electorate.at(vote.voter);
@@ -112,9 +106,8 @@ std::optional<Error> StateMachine::find_problem_in(const OpenPoll& command) cons
 
 void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects) {
     if (command.min_yes > 0 && level_ < level_of_min_yes) {
-        // An older member cannot decode the entry, so it must not change the state.
         effects.push_back(
-            PollRejected{command.poll, command.requester, command.request, min_yes_unsupported()});
+            PollRejected{command.poll, command.requester, command.request, above_level("min_yes")});
         return;
     }
     if (command.action) forget_past_actions(command.action->clock, command.stamp);

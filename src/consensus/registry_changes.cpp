@@ -13,16 +13,9 @@ namespace {
 /// transaction of this size still fits into a replication frame.
 constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
 
-Error of_a_later_level() {
-    return {ErrorCode::refused,
-            "the group's protocol level does not support this operation: upgrade all members, and "
-            "run the group at its full size"};
-}
-
 }  // namespace
 
-std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
-                                                 std::uint16_t level) {
+std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change) {
     const std::span parts(change.parts);
     const auto refusal = [&](std::size_t failed, Error error) {
         return registry::Outcome{std::move(error), failed, parts.size(), {}};
@@ -44,7 +37,6 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
         if (auto wrong = registry::find_problem_in(parts.subspan(i, 1))) {
             return refusal(i, std::move(*wrong));
         }
-        if (!is_known_at(level, parts[i])) return refusal(i, of_a_later_level());
         bytes += registry::bytes_of(parts[i]);
         if (bytes > max_change_bytes) {
             return refusal(i, {ErrorCode::too_large, "transaction too large: the limit is 32 MiB"});
@@ -54,11 +46,11 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
 }
 
 void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effects& effects) {
-    // A correct member never proposes an operation above the group's protocol level. Older members
-    // could not decode such an entry, so treat it as malformed here too.
-    if (!std::ranges::all_of(command.parts,
-                             [this](const auto& part) { return is_known_at(level_, part); })) {
-        effects.push_back(Malformed{of_a_later_level()});
+    const auto sets_stat = [](const registry::Part& part) {
+        return std::holds_alternative<registry::SetStat>(part);
+    };
+    if (level_ < level_of_large_nodes && std::ranges::any_of(command.parts, sets_stat)) {
+        effects.push_back(Malformed{above_level("SetStat")});
         return;
     }
     if (command.client) return change_for_client(index, command, effects);
@@ -79,11 +71,13 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
                                                 std::uint64_t session) {
     const std::vector<std::string_view> identities(command.identities.begin(),
                                                    command.identities.end());
-    const registry::RequestContext request{.session = session,
-                                           .identities = identities,
-                                           .at = change_number(index),
-                                           .now_ms = command.now_ms,
-                                           .most_data_bytes = max_data_bytes_at(level_)};
+    const registry::RequestContext request{
+        .session = session,
+        .identities = identities,
+        .at = change_number(index),
+        .now_ms = command.now_ms,
+        .most_data_bytes = level_ < level_of_large_nodes ? registry::max_data_bytes_of_level_1
+                                                         : registry::max_data_bytes};
     registry::Outcome outcome = registry_.apply(request, command.parts);
     // orphaned_locks_ lists the ended sessions that still own lock nodes. This transaction may have
     // removed such nodes, so drop the sessions that own none any more.

@@ -7,14 +7,6 @@
 
 namespace quorate::consensus {
 
-std::optional<Error> find_refusal_of_retiming(std::uint16_t level) {
-    if (level >= level_of_retiming) return std::nullopt;
-    return Error{ErrorCode::refused,
-                 "changing the timing needs protocol level " + std::to_string(level_of_retiming) +
-                     ", but the group uses level " + std::to_string(level) +
-                     ": upgrade all members, and run the group at its full size"};
-}
-
 base::Nanos StateMachine::longest_lease() const {
     return retiming_ ? retiming_->former_lease : spec().timing.election_min;
 }
@@ -26,8 +18,8 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
     if (twice) return;  // a duplicate proposal
     GroupSpec wanted = spec();
     wanted.timing = command.timing;
-    std::optional<Error> problem = find_refusal_of_retiming(level_);
-    if (!problem) problem = find_problem(wanted);
+    std::optional<Error> problem =
+        level_ < level_of_retiming ? above_level("a change of the timing") : find_problem(wanted);
     if (problem) {
         effects.push_back(Retimed{command.requester, command.request, std::move(problem)});
         return;

@@ -65,20 +65,23 @@ std::uint16_t StateMachine::level_of_all() const {
     return level;
 }
 
+Error StateMachine::above_level(const std::string& feature) const {
+    return {ErrorCode::refused, "the group's protocol level " + std::to_string(level_) + " lacks " +
+                                    feature + ": upgrade all members"};
+}
+
 std::string_view StateMachine::oldest_release() const {
     static_assert(newest_level == level_of_pairs, "add the first release of the new level");
     if (level_ > newest_level) return {};
     if (level_ >= level_of_pairs) return "0.4.0";
-    // The roster counts as well as the group's level: a leader of 0.3.0 or earlier stops the group
-    // if every record states a level above its own.
+    // These releases cannot lead a group in which every record states a level above their own.
     const std::uint16_t needed = std::max(level_, level_of_all());
     if (needed >= level_of_fleets) return "0.3.0";
     return needed >= level_of_machine_versions ? "0.2.0" : "0.1.0";
 }
 
 void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effects& /*effects*/) {
-    // One that understands less may have come in since this was proposed. The roster does not show
-    // support for later levels, so the leader alone checks that.
+    // The roster shows support only up to newest_roster_level. The leader checks higher levels.
     if (command.level <= level_of_all() || command.level > newest_roster_level)
         level_ = std::max(level_, command.level);
 }
@@ -91,7 +94,7 @@ void StateMachine::take(std::uint64_t index, const Join& command, Effects& effec
     });
     if (known != roster_.end()) {
         const bool started_again = known->run < member.run;
-        // Release 0.2.0 drops start tokens, so the leader supplies them later.
+        // In a stored log, a second Join may supply the token that the first one lacked.
         const bool adds_token = known->run == member.run && known->token == 0 && member.token != 0;
         if (known->endpoint == member.endpoint && !started_again && !adds_token) return;
         if (adds_token) known->token = member.token;

@@ -44,7 +44,7 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
     // From the greater size on a quorum takes more voters; who comes later can't be one of them, as
     // it is let in by that quorum. The second member of a pair may come early: it can found nothing
     // without the first. Two that came early would be a majority of three.
-    const bool becomes_pair = level_ >= 2 && spec().durable && command.size == 2;
+    const bool becomes_pair = level_ >= level_of_large_nodes && spec().durable && command.size == 2;
     if (wanted.seat_floor() > spec().seats() && !becomes_pair) {
         return Error{
             ErrorCode::bad_argument,

@@ -23,11 +23,10 @@ std::uint64_t epoch_after(std::uint64_t highest, base::Nanos realtime) {
 StateMachine::StateMachine(Founding founding)
     : founding_(std::move(founding)),
       roster_(founding_.roster),
-      level_(automatic_level(level_of_all())) {
+      level_(std::min(level_of_all(), founding_level)) {
     founding_.spec.max_voters = base::exchanged_max_voters(spec());  // as a snapshot stores it
     if (founding_.all_vote && spec().size > base::max_explicit_voters)
         level_ = std::max(level_, level_of_fleets);
-    // A founder marks a tie-breaker only if all founders support the level.
     if (spec().pair || std::ranges::any_of(roster_, is_tie_breaker)) level_ = level_of_pairs;
     for (const MemberRecord& member : roster_) begin_session(member.id);
 }
@@ -116,7 +115,7 @@ void StateMachine::take(std::uint64_t index, const RaiseEpoch& command, Effects&
 }
 
 void StateMachine::take_user_machines(UserMachines machines) {
-    if (machines.all().empty() || std::max(level_, level_of_all()) < level_of_machines) return;
+    if (machines.all().empty()) return;
     user_machines_ = std::move(machines);
     level_ = std::max(level_, level_of_machines);
 }

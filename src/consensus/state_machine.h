@@ -389,7 +389,7 @@ public:
     bool take_client(std::string_view record) { return clients_.read(record); }
     void take_registry(registry::Registry registry);
     /// Installs the machines of a snapshot or of an earlier incarnation, and raises the level if
-    /// they need it. Drops them if a member does not support that level.
+    /// they need it.
     void take_user_machines(UserMachines machines);
 
     static constexpr std::size_t max_open_polls = 1024;
@@ -417,6 +417,8 @@ private:
     void take(std::uint64_t index, const EndLocks& command, Effects& effects);
     void take(std::uint64_t index, const SetProperties& command, Effects& effects);
     void take(std::uint64_t index, const RaiseLevel& command, Effects& effects);
+    /// Returns the error for an entry that uses `feature` below the level that adds it.
+    Error above_level(const std::string& feature) const;
     void take(std::uint64_t index, const RaiseEpoch& command, Effects& effects);
     void take(std::uint64_t index, const Expire& command, Effects& effects);
     void take(std::uint64_t index, const ControlMachine& command, Effects& effects);

@@ -425,8 +425,7 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
                            std::uint32_t full_members) {
     const bool is_new = find(command.machine) == nullptr;
     if (level < level_of_machine_versions) {
-        // All members must choose the same snapshot. Members of protocol level 4 choose without
-        // regard to the reported version, so this member must ignore the version too.
+        // Level 4 chooses a snapshot without regard to the reported version.
         command.report.version = 0;
     } else if (!command.creates_machine() && is_new) {
         return;

@@ -68,8 +68,8 @@ struct UserMachine {
         /// received the snapshot otherwise. Not part of the replicated state.
         std::uint64_t stored_at = 0;
 
-        // The fields below can differ between members, because members of protocol level 4 lack
-        // these fields and omit them from Raft snapshots. So these fields may influence what a
+        // The fields below can differ between members, because a stored Raft snapshot of level 4
+        // may lack them. So these fields may influence what a
         // member proposes, but never how a log entry changes the fields above.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
         /// The sorted indexes of the stored commands that their submitters will never report as

@@ -88,7 +88,7 @@ public:
         /// Replaces Stored::data_holders. The write's other fields are ignored.
         std::shared_ptr<const std::vector<DataHolder>> data_holders = {};
         /// True if the write holds data of protocol level 7. The store first marks the directory,
-        /// so that release 0.3.0 refuses it.
+        /// so that a release without that level refuses it.
         bool needs_level_7 = false;
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
@@ -120,7 +120,7 @@ public:
             false;  ///< the machine was started anew since its last run, or since `acted`
         /// For a component that wants to hear again what the state stands for, if that is there.
         std::optional<Earlier> earlier = {};
-        /// As last written; nullopt if no list was ever written, as by version 0.1.0.
+        /// As last written; nullopt if no list was ever written.
         std::optional<std::vector<PollId>> settled_actions = {};
         std::vector<std::uint32_t> tokens = {};  ///< base::Lineage::tokens, including this start
         /// If one of these two is set, there is no state, and the store accepts only

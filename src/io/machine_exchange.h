@@ -29,9 +29,6 @@ struct MachineView {
     /// Nonzero if this member has completed a sync and has stayed in contact with the group since.
     /// Each such period has a new number.
     std::uint64_t synced = 0;
-    bool supported = true;  ///< false while a member of an older version rules out state machines
-    /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
-    bool supports_versions = true;
     bool is_observer = false;
     /// This member's commands up to this log index date from before its last restart. They must not
     /// be waived (LocalReplica::waived), because the previous process may have reported them as
@@ -195,20 +192,6 @@ inline bool is_tagged(const RequestDone& done) {
 }
 inline MemberId tagged_member(const RequestDone& done) {
     return {done.poll.high, done.poll.low};
-}
-
-/// Returns the error for a group in which MachineView::supported is false.
-inline Error machines_unsupported() {
-    return {ErrorCode::refused,
-            "the group has a member whose version of Quorate does not support replicated state "
-            "machines: upgrade all members"};
-}
-
-/// Returns the error for a group in which MachineView::supports_versions is false.
-inline Error machine_versions_unsupported() {
-    return {ErrorCode::refused,
-            "the group has a member whose version of Quorate supports neither "
-            "versions nor the removal of state machines: upgrade all members"};
 }
 
 }  // namespace quorate::io

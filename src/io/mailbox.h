@@ -45,10 +45,9 @@ struct SendToGroup {
 /// Group::send_ordered(), send_ordered_as_leader() and their counterparts in Replicated.
 struct SendOrdered {
     RequestId request = 0;
-    Payload data;                 ///< its bytes may be freed once the outcome is reported
-    bool as_leader = false;       ///< refused where this member does not lead, instead of forwarded
-    bool for_machine = false;     ///< true if `data` is a consensus::AddressedCommand
-    bool needs_versions = false;  ///< true for a removal, and for a replica that has a version
+    Payload data;              ///< its bytes may be freed once the outcome is reported
+    bool as_leader = false;    ///< refused where this member does not lead, instead of forwarded
+    bool for_machine = false;  ///< true if `data` is a consensus::AddressedCommand
 };
 /// Group::send_to_leader().
 struct SendToLeader {

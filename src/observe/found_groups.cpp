@@ -67,11 +67,8 @@ private:
     void note(const std::string& group, DiscoveredMember seen) {
         if (all_.size() >= most_sightings) return;
         seen.at = io::read_monotonic();
-        DiscoveredMember& known = all_[{group, seen.member.id}];
-        // Members of older versions do not report their peers' endpoints, so keep the known
-        // endpoint.
-        if (seen.member.endpoint.empty()) seen.member.endpoint = known.member.endpoint;
-        known = std::move(seen);
+        const std::pair key(group, seen.member.id);
+        all_[key] = std::move(seen);
     }
 
     std::map<std::pair<std::string, MemberId>, DiscoveredMember> all_;

@@ -149,8 +149,6 @@ Result<InspectedPolls> Inspector::polls() {
     if (!answer) return answer.error();
     InspectedPolls told{
         std::string(answer->from.group), answer->response.name, answer->from.sender, {}};
-    // An older member doesn't know the question.
-    if (std::holds_alternative<GroupStatus>(answer->response.answer)) return told;
     auto* polls = std::get_if<std::vector<PollRecord>>(&answer->response.answer);
     if (polls == nullptr) return wrong_answer();
     told.polls = std::move(*polls);
@@ -186,13 +184,6 @@ Result<RequestDone> Inspector::continue_alone() {
         Error unknown = answer.error();
         unknown.message += "; the member may still have continued alone";
         return unknown;
-    }
-    // An older member takes the order for a status query.
-    if (std::holds_alternative<GroupStatus>(answer->response.answer)) {
-        const Error error{ErrorCode::bad_argument,
-                          "only a member of a pair can continue alone: this member is older than "
-                          "0.4.0, and does not support GroupSpec::pair"};
-        return RequestDone{0, error, 0, {}};
     }
     auto* done = std::get_if<RequestDone>(&answer->response.answer);
     if (done == nullptr) return wrong_answer();

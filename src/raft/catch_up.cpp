@@ -8,8 +8,7 @@
 
 namespace quorate::raft {
 
-/// A follower of release 0.3.0 holds a reply until its slow write ends, or until a later request
-/// finds the write overdue. A smaller window would not shorten that delay.
+/// A follower's slow write delays its replies, and a smaller window would not shorten that delay.
 base::SendWindow::Limits Raft::catch_up_limits(const Progress& progress) const {
     return {base::transfer_delay(options_.election_min) +
                 std::min(progress.write_time, options_.heartbeat * 3 / 2),

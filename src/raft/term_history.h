@@ -26,8 +26,8 @@ struct TermHistory {
     struct Span {
         Term term = 0;
         Index first = 0;
-        /// The leader's start token, or 0 if it is unknown because the group is volatile or a
-        /// member runs an older version of Quorate.
+        /// The leader's start token, or 0 if it is unknown because the group is volatile or the
+        /// entries date from below protocol level 6.
         std::uint32_t token = 0;
         bool operator==(const Span&) const = default;
     };

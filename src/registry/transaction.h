@@ -68,7 +68,7 @@ private:
 /// entries may still add to `tree`.
 ///
 /// The leader calls this before it appends the transaction to the log. A check at apply time would
-/// make replicas diverge, because older Quorate versions do not know the limit. An invalid path, in
+/// make replicas diverge, because stored logs may exceed the limit. An invalid path, in
 /// contrast, fails in every version.
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending);
 

@@ -11,7 +11,7 @@ namespace quorate::storage {
 
 /// Waits until the member that uses `folder` has written everything that it has applied so far
 /// (write_progress.h), or has ended. Fails after `timeout`. Only pauses briefly if the lock's
-/// holder does not report its progress, like members before version 0.4.0.
+/// holder does not report its progress.
 Result<> await_writes(const RealFolder& folder, const std::string& path, base::Nanos timeout);
 
 /// Copies a snapshot and the entries after it to `writer`. They cover at least every committed

@@ -15,7 +15,7 @@ struct Metadata {
     std::string group;  ///< the group's name; if empty, the next member to start fills it in
     MemberId owner;     ///< the directory's id, stored in every segment and snapshot header
     /// True once the directory may hold data of protocol level 7. The file then states format 2,
-    /// which release 0.3.0 refuses. All other files keep format 1.
+    /// which releases without that level refuse. All other files keep format 1.
     bool needs_level_7 = false;
 };
 

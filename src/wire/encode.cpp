@@ -177,6 +177,7 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setOnlyJoins(standing.only_joins);
     to.setNewestLevel(standing.newest_level);
     to.setTieBreaker(standing.tie_breaker);
+    to.setLevel(standing.level);
     if (standing.inheritance) {
         auto end = to.initInheritance();
         end.setEpoch(standing.inheritance->epoch);

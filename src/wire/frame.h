@@ -64,7 +64,8 @@ struct LogEnd {
     auto operator<=>(const LogEnd&) const = default;
 };
 
-/// Whether all members of a leader's roster report a Seniority, as they do from version 0.4.0.
+/// `current` once all members of a leader's roster have reported their Seniority. Only a leader of
+/// 0.4.0 states `mixed`, if one of them is an older process (group/loop/older_peers.h).
 enum class Versions : std::uint8_t { unknown, current, mixed };
 /// A lease holder's statement about a split between its incarnation and the receiver's.
 enum class Verdict : std::uint8_t {
@@ -114,13 +115,14 @@ struct Standing {
     std::uint64_t token_epoch = 0;
     bool recovered = false;  ///< True if `quorate recover` created the incarnation.
     bool empty = false;  ///< True if the group is durable and the sender has no application data.
-    /// Set from version 0.4.0: in every reply, and in a Hello to a peer outside the roster.
+    /// Set in every reply, and in a Hello to a peer outside the roster.
     std::optional<Seniority> seniority = {};
     std::uint64_t keys_digest = 0;  ///< io::Transport::keys_digest(); also set while outside
-    /// The newest protocol level that the sender supports, if that exceeds Introduction::level.
-    /// Otherwise 0. Also set while outside, like `tie_breaker`.
+    /// The newest protocol level that the sender supports; 0 if that is below 7. Also set while
+    /// outside, like `tie_breaker`.
     std::uint16_t newest_level = 0;
     bool tie_breaker = false;  ///< MemberOptions::tie_breaker
+    std::uint16_t level = 0;   ///< The incarnation's protocol level; 0 from release 0.4.0.
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.
@@ -211,7 +213,7 @@ struct JoinReply {
     std::string leader_endpoint;
     std::string reason;
     std::uint64_t nonce = 0;
-    /// The kind of `reason`. Leaders of 0.3.0 and earlier leave it `unstated`.
+    /// The kind of `reason`.
     enum class Refusal : std::uint8_t { unstated, other, group_full, spec, timing, witnesses };
     Refusal refusal = {};
 };
@@ -387,7 +389,7 @@ struct Inspect {
         elections,
         registry,
         change,
-        polls,  ///< an older member takes this and the next for `status`
+        polls,
         continue_alone
     } subject = Subject::status;
     std::uint64_t nonce = 0;  ///< comes back

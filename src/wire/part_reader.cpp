@@ -87,6 +87,7 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.empty = source.getEmpty();
     read.only_joins = source.getOnlyJoins();
     read.newest_level = source.getNewestLevel();
+    read.level = source.getLevel();
     read.tie_breaker = source.getTieBreaker();
     read.unused = source.getUnused();
     if (source.hasInheritance()) {

@@ -6,21 +6,13 @@
 namespace quorate::testing {
 namespace {
 
-TEST(ProtocolLevel, StatusAndMetricsFollowTheGroupWhenAFeatureRaisesTheLevel) {
+TEST(ProtocolLevel, StatusAndMetricsShowThatANewGroupAdoptsLevel7) {
     Cluster cluster;
     Group& group = cluster.add().join_group("plant", "A", {.size = 1});
-    const auto shows = [&](std::uint16_t level) {
-        return cluster.run_until([&] {
-            return group.status().protocol_level == level &&
-                   group.metrics().protocol_level == level;
-        });
-    };
-    cluster.run_until_leader();
-    ASSERT_TRUE(shows(3));
-    EXPECT_EQ(group.status().oldest_release, "0.3.0");
-    EXPECT_EQ(group.metrics().oldest_release, "0.3.0");
-    ASSERT_TRUE(group.request_vote("open", {.min_yes = 1}));
-    EXPECT_TRUE(shows(5));
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return group.status().protocol_level == 7 && group.metrics().protocol_level == 7; }));
+    EXPECT_EQ(group.status().oldest_release, "0.4.0");
+    EXPECT_EQ(group.metrics().oldest_release, "0.4.0");
 }
 
 }  // namespace

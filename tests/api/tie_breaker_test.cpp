@@ -60,15 +60,13 @@ TEST(TieBreaker, IsInNoElectorateIfItIsAFounder) {
     EXPECT_EQ(station.group(0).status().oldest_release, "0.4.0");
 }
 
-TEST(TieBreaker, RaisesTheProtocolLevelWhenItJoins) {
+TEST(TieBreaker, IsInNoElectorateAfterALateJoin) {
     Station station;
     station.start(0);
     station.start(1);
     station.cluster.run_until_leader();
-    EXPECT_LT(station.group(0).status().protocol_level, 7);
     station.start(box_index);
     station.cluster.run_until_leader();
-    EXPECT_EQ(station.group(0).status().protocol_level, 7);
     EXPECT_EQ(electorate_of_a_poll(station), 2U);
 }
 

@@ -29,6 +29,7 @@ def test_a_group_returns_to_the_previous_release(tmp_path, size, end, founder):
             machine.boot(founder)
         site.check()
         boot_in_turn(site, CURRENT, "stop")
+        until(lambda: all(machine.ask("level") == 7 for machine in site.machines))
         boot_in_turn(site, PREVIOUS, end)
 
         boot_in_turn(site, CURRENT, "stop", version=2, rollback_version=1)

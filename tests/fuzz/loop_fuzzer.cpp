@@ -158,6 +158,13 @@ void Story::address(wire::Frame& frame, std::uint8_t how) {
     if (loop_.machine() && !(how & 64)) {
         frame.header.incarnation = loop_.machine()->founding().incarnation;
     }
+    // Most of the corpus announces no level, and would get no further than OlderPeers.
+    const auto announce = [](auto* body) {
+        if (body != nullptr && body->standing.newest_level == 0)
+            body->standing.newest_level = consensus::newest_level;
+    };
+    announce(std::get_if<wire::Hello>(&frame.body));
+    announce(std::get_if<wire::HelloReply>(&frame.body));
     if (auto* done = std::get_if<wire::FoundingDone>(&frame.body)) {
         const bool in_already = done->founding.roster.front().id == loop_.id();
         if (!in_already) done->founding.roster.front().id = loop_.id();

@@ -18,10 +18,8 @@ model_test(a_drill_ends_a_healthy_group fleets healthy_survives -DN=3 -DSEATS=3 
 model_test(a_constant_epoch_lets_tokens_go_back fleets tokens_grow -DN=3 -DSEATS=3 -DBLANKS=4 -DRECOVERIES=1 -DKEEP_EPOCH)
 
 model_test(exactly_one_side_of_a_split_ends verdicts holds)
-model_test(a_split_with_an_older_member verdicts holds -DOLD_MEMBER)
 model_test(two_rankings_can_end_both_sides verdicts one_survives -DEACH_DECIDES)
 model_test(a_hasty_new_leader_can_end_both_sides verdicts one_survives -DNO_WAIT)
-model_test(conceding_to_an_older_member_ends_both_sides verdicts one_survives -DOLD_MEMBER -DIGNORE_VERSIONS)
 
 model_test(a_pair_with_a_fence pairs holds -DEPOCHS=3 -DCLEAN_STOPS)
 model_test(a_pair_after_a_false_statement pairs holds -DEPOCHS=3 -DFALSE_STATEMENTS)

@@ -5,19 +5,13 @@
  * change, replies arrive late, and members lose contact with their leader. Time passes in ticks: a
  * reply is valid for FRESH ticks, and a lease outlasts its quorum until the next tick.
  *
- * With OLD_MEMBER, side 1 runs 0.3.0, and yields by date without a verdict. EACH_DECIDES, NO_WAIT
- * and IGNORE_VERSIONS each break one rule, to show that both sides could then end.
+ * EACH_DECIDES and NO_WAIT each break one rule, to show that both sides could then end.
  */
 #define FRESH 2
 #ifdef NO_WAIT
 #define WAIT 0
 #else
 #define WAIT (2 * FRESH + 1)
-#endif
-#if defined(OLD_MEMBER) && !defined(IGNORE_VERSIONS)
-#define MAY_CONCEDE false
-#else
-#define MAY_CONCEDE true
 #endif
 #define NONE 0
 #define STAYS 1
@@ -56,7 +50,7 @@ end:
     :: atomic { lease[0] && shown_lease[1] > 0 && wait == 0 && verdict == NONE ->
         if
         :: verdict = STAYS
-        :: MAY_CONCEDE -> verdict = CONCEDES
+        :: verdict = CONCEDES
         fi }
     :: d_step { lease[0] && verdict == STAYS && shown_stays[0] < FRESH -> shown_stays[0] = FRESH }
     :: d_step { lease[0] && verdict == CONCEDES && shown_concedes < FRESH -> shown_concedes = FRESH }
@@ -64,9 +58,6 @@ end:
     :: d_step { lease[1] && shown_stays[1] < FRESH -> shown_stays[1] = FRESH }
 #else
     :: d_step { lease[1] && shown_concedes > 0 && shown_stays[1] < FRESH -> shown_stays[1] = FRESH }
-#endif
-#ifdef OLD_MEMBER
-    :: d_step { shown_lease[0] > 0 && running[1] > (cut_off[1] > 0) -> STOP(1) }
 #endif
     /* Once the faults have ended, time passes only while the decision or a lease waits for it. */
     :: d_step { !healed || wait > 0 || lease[0] == ENDED(0) || lease[1] == ENDED(1) ->

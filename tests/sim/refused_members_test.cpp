@@ -112,35 +112,5 @@ TEST_F(RefusedMembers,
     EXPECT_EQ(world_.process(2), nullptr);
 }
 
-class UpdateFromLevel5 : public testing::Test, protected SmallWorld {
-protected:
-    UpdateFromLevel5() : SmallWorld(group_of(3, true)) { world_.dismiss_referee(); }
-    void start(Node node, std::uint16_t level) {
-        world_.install(node, level);
-        world_.start(node);
-        run_for(3s);
-    }
-};
-
-TEST_F(UpdateFromLevel5, ADirectoryFromBeforeTheUpdateIsRefused) {
-    for (Node node = 0; node < 3; ++node) start(node, 5);
-    const Node leader = world_.leader().value();
-    const Node restored = (leader + 1) % 3;
-    const Node lagging = (leader + 2) % 3;
-    world_.kill(restored);
-    const CutFolder::Copy copy = world_.folder(restored).copy();
-    start(restored, 6);
-    for (const Node node : {leader, lagging}) {
-        world_.kill(node);
-        start(node, 6);
-    }
-    for (Node node = 0; node < 3; ++node) world_.kill(node);
-    world_.folder(restored).put_back(copy);
-    world_.start(lagging);
-    start(restored, 6);
-    EXPECT_EQ(world_.process(restored), nullptr);
-    EXPECT_NE(world_.process(lagging), nullptr);
-}
-
 }  // namespace
 }  // namespace quorate::sim

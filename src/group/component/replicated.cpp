@@ -19,8 +19,7 @@ public:
          const ReplicatedOptions& options)
         : link_(group.link()),
           replica_(group.replicas().add(std::move(name), machine, options)),
-          rejection_(replica_->problem()),
-          has_version_(options.version != 0) {}
+          rejection_(replica_->problem()) {}
     ~Impl() {
         if (Group::Impl* const group = link_->get()) group->replicas().remove(*replica_);
         replica_->stop();
@@ -52,9 +51,7 @@ public:
         }
         const consensus::AddressedCommand addressed{replica_->name(), command};
         const auto send = [&](Payload data) {
-            return group.submit(
-                {.data = std::move(data), .as_leader = as_leader, .needs_versions = has_version_},
-                std::move(done));
+            return group.submit({.data = std::move(data), .as_leader = as_leader}, std::move(done));
         };
         if (addressed.size() <= preallocated_message_bytes) {
             char bytes[preallocated_message_bytes];
@@ -73,8 +70,7 @@ public:
         const consensus::AddressedCommand removal{"", name};
         std::string bytes(removal.size(), '\0');
         removal.write(bytes.data());
-        return group.submit({.data = Payload(std::move(bytes)), .needs_versions = true},
-                            std::move(done));
+        return group.submit({.data = Payload(std::move(bytes))}, std::move(done));
     }
     Request sync(Group::Impl& group, Completion done) {
         return group.sync_replica(replica_, std::move(done));
@@ -84,7 +80,6 @@ private:
     const std::shared_ptr<const Group::Impl::Link> link_;
     const std::shared_ptr<group::MachineReplica> replica_;
     const std::optional<Error> rejection_;  ///< the reason if an argument was invalid
-    const bool has_version_;
 };
 
 namespace {

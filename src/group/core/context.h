@@ -58,7 +58,7 @@ struct Context {
     std::uint64_t numbers_before_run() const { return run << 40; }
     Moment time{};
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
-    /// In that case options.spec.max_voters is 7, for compatibility with older members
+    /// In that case options.spec.max_voters is 7
     /// (base::exchanged_max_voters()). This flag distinguishes the default from an explicit 7.
     bool all_vote = false;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
@@ -90,11 +90,6 @@ struct Context {
         self = random.id<MemberId>();
         life.on_new_id();
         status_changed();
-    }
-
-    /// Returns whether this member sends and obeys wire::Seniority.
-    bool has_seniority() const {
-        return options.has_seniority && options.level >= consensus::level_of_fleets;
     }
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }

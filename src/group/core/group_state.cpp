@@ -1,6 +1,5 @@
 #include "group/core/group_state.h"
 #include "consensus/epochs.h"
-#include "group/core/peers.h"
 
 namespace quorate::group {
 
@@ -25,16 +24,6 @@ std::uint64_t GroupState::latest_epoch() const {
             latest = consensus::covering_epoch(latest, raise->epoch);
     });
     return latest;
-}
-
-bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t needed) {
-    if (group.machine->level() >= needed) return true;
-    const auto is_older = [&](MemberId id) {
-        const Peer* const peer = group.has(id) ? nullptr : peers.find(id);
-        return peer != nullptr && peer->intro.level < needed;
-    };
-    return group.machine->level_of_all() >= needed &&
-           std::ranges::none_of(group.raft->configuration().voters, is_older);
 }
 
 }  // namespace quorate::group

@@ -113,11 +113,4 @@ using Enter = std::function<void(std::shared_ptr<const raft::Snapshot> snapshot,
                                  std::unique_ptr<consensus::StateMachine> machine,
                                  base::Nanos withhold_until)>;
 
-class Peers;
-
-/// Returns whether the group's protocol level is at least `needed`, or can be raised to it. Raising
-/// the level locks out older members, so it is impossible while any member of the roster or any
-/// Raft voter is known to lack support for `needed`. This member must be in an incarnation.
-bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t needed);
-
 }  // namespace quorate::group

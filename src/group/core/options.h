@@ -115,14 +115,13 @@ struct LoopOptions {
         (sizeof(std::size_t) < 8 ? 0
                                  : registry::max_image_bytes + consensus::UserMachines::max_bytes) +
         (1 << 30));
-    /// The newest protocol level that this member supports.
+    /// The protocol level that this member announces, requires of its peers, and raises its group
+    /// to. Only tests lower it, to stand in for an older process.
     std::uint16_t level = consensus::newest_level;
     LoopProbe probe;
     /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
     base::Nanos drain_timeout = std::chrono::seconds(1);
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
-    /// If false, the member settles a split as version 0.3.0 does. Only tests clear it.
-    bool has_seniority = true;
     /// True if `spec.size` is only a guess. The member requests the size that its group reports,
     /// and must not found a group.
     bool adopts_size = false;

@@ -44,13 +44,36 @@ Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint
     return std::exchange(peer.heard_at, now);
 }
 
-void Peers::describes_itself(MemberId id, const wire::Introduction& intro,
-                             const wire::Standing& standing) {
+void Peers::describes_itself(MemberId id, const wire::Standing& standing) {
     Peer* peer = look_up(id);
     if (peer == nullptr) return;
     peer->keys_digest = standing.keys_digest;
-    peer->newest_level = std::max(intro.level, standing.newest_level);
+    peer->newest_level = standing.newest_level;
+    peer->older_start.reset();
     peer->tie_breaker = standing.tie_breaker;
+}
+
+void Peers::mark_older(MemberId id, base::Start start, Nanos now) {
+    if (level_of(id) == 0 || start != start_of(id)) at(id, now).older_start = start;
+}
+
+bool Peers::is_older(MemberId id) const {
+    const Peer* peer = find(id);
+    if (peer == nullptr || !peer->older_start) return false;
+    // With equal runs, a process that has announced its level is the original of a copy.
+    const std::uint64_t run = peer->older_start->run;
+    return run > run_of(id) || (run == run_of(id) && peer->newest_level == 0);
+}
+
+std::uint16_t Peers::level_of(MemberId id) const {
+    const Peer* peer = find(id);
+    return peer != nullptr ? peer->newest_level : 0;
+}
+
+bool Peers::is_present(MemberId id) const {
+    const Peer* peer = find(id);
+    return peer != nullptr && !peer->is_dead() && peer->address.version != Address::outdated &&
+           !is_older(id);
 }
 
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,7 @@ struct Peer {
     wire::Introduction intro;  ///< Its endpoint is unverified: send frames to `address`.
     wire::Standing standing;
     /// True if the peer's GroupSpec equals this member's. The timings are not compared if the group
-    /// has changed its timing at run time and both members support such changes.
+    /// has changed its timing at run time.
     bool same_spec = false;
     /// Like `same_spec`, but the sizes may differ. True whenever `same_spec` is true.
     bool same_but_size = false;
@@ -88,6 +89,8 @@ struct Peer {
     /// The newest protocol level that the peer supports, from its last Hello or HelloReply. 0 if it
     /// has sent none since it started.
     std::uint16_t newest_level = 0;
+    /// The start of an older process that has used this id (loop/older_peers.h).
+    std::optional<base::Start> older_start;
     bool tie_breaker = false;         ///< From the peer's last Hello or HelloReply.
     io::ConnectionId connection = 0;  ///< The connection of the peer's last frame.
     /// The peer's properties, in a leaderless group. They may arrive before the peer is a member.
@@ -153,8 +156,16 @@ public:
     /// `now` if the peer was unknown.
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint64_t run = 0);
     /// Records the options and the version that the peer states in a Hello or HelloReply.
-    void describes_itself(MemberId id, const wire::Introduction& intro,
-                          const wire::Standing& standing);
+    void describes_itself(MemberId id, const wire::Standing& standing);
+    /// Sets Peer::older_start, unless that start has announced a level: the frame is then forged.
+    void mark_older(MemberId id, base::Start start, Nanos now);
+    /// Returns whether the latest process with this id is an older one.
+    bool is_older(MemberId id) const;
+    /// Returns Peer::newest_level, or 0 if the peer is unknown.
+    std::uint16_t level_of(MemberId id) const;
+    /// Returns false if the peer is dead or older, or was not located since it or this member
+    /// started.
+    bool is_present(MemberId id) const;
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now, std::uint32_t size = 0,

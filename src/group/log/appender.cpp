@@ -54,15 +54,6 @@ bool is_for_machine(const consensus::Command& command) {
                               : std::holds_alternative<consensus::ControlMachine>(command);
 }
 
-bool needs_machine_versions(const consensus::Command& command) {
-    if (const auto* message = std::get_if<consensus::OrderedMessage>(&command)) {
-        return message->for_machine &&
-               consensus::AddressedCommand::is_removal(message->data.view());
-    }
-    const auto* control = std::get_if<consensus::ControlMachine>(&command);
-    return control != nullptr && control->has_version();
-}
-
 /// Returns the entry kind for `command`. Ordered messages, registry changes, client sessions and
 /// checkpoints are `application` entries, whose data witnesses do not receive. All other commands
 /// are replicated to witnesses in full.
@@ -76,12 +67,14 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// Commands are deferred in two cases:
+/// Commands are deferred in three cases:
+/// - The protocol level has yet to be raised, and a command may need it.
 /// - A durable group has not committed anything yet, so its founding may still fail. Application
 ///   data in the log would prevent a retry, because members refuse to discard such a log.
 /// - Earlier commands are still queued in `early_`, and new ones must not overtake them.
 bool Appender::is_deferring() const {
-    return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
+    return awaits_level() || !early_.empty() ||
+           (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
 
 /// Drops the queued commands if the term has changed. Their requests end as unknown_outcome.
@@ -112,20 +105,8 @@ std::optional<Error> Appender::defer(const consensus::Command& command, Payload&
 }
 
 std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes) {
-    if (const auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
-        for (const registry::Part& part : change->parts) {
-            if (!consensus::is_known_at(group_.machine->level(), part)) {
-                return Error{
-                    ErrorCode::refused,
-                    "this registry change needs a higher protocol level than the group's (" +
-                        std::to_string(group_.machine->level()) +
-                        "): upgrade all members, and run the group at its full size"};
-            }
-        }
-    }
+    raise_level();
     if (const auto* retime = std::get_if<consensus::Retime>(&command)) {
-        if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
-            return refusal;
         if (auto refusal = round_trips_.find_refusal_of(retime->timing)) return refusal;
         drop_queues_of_earlier_term();
         if (!unmeasured_.empty() || round_trips_.lacks_samples_for(retime->timing)) {
@@ -143,16 +124,6 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     if (const auto* vote = std::get_if<consensus::CastVote>(&command)) {
         polls_.collect(*vote);
         return std::nullopt;
-    }
-    if (group_.machine->level() < consensus::level_of_machine_versions &&
-        needs_machine_versions(command)) {
-        if (auto error = raise_level(consensus::level_of_machine_versions,
-                                     io::machine_versions_unsupported()))
-            return error;
-    }
-    if (group_.machine->level() < consensus::level_of_machines && is_for_machine(command)) {
-        if (auto error = raise_level(consensus::level_of_machines, io::machines_unsupported()))
-            return error;
     }
     // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
@@ -173,9 +144,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
                          std::to_string(context_.options.member.open_polls) +
                          "): retry when one has finished"};
     }
-    if (asks) {
-        if (auto error = set_threshold(std::get<consensus::OpenPoll>(command), bytes)) return error;
-    }
+    // The poll counts the whole group, unless its requester has stated `min_yes`.
+    if (asks && attendance_.at_end_of_log().apply_to(std::get<consensus::OpenPoll>(command)))
+        bytes = {};
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
         const raft::Index unapplied = group_.raft->log().last_index() - group_.raft->handed_out();
         registry::refuse_exhausted_sequences(change->parts, group_.machine->registry().tree(),
@@ -200,37 +171,26 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     return error;
 }
 
-/// Makes `poll` count the whole group, unless its requester has stated `min_yes`, and raises the
-/// protocol level if the poll needs that. Clears `bytes` if the poll has changed.
-std::optional<Error> Appender::set_threshold(consensus::OpenPoll& poll, Payload& bytes) {
-    if (attendance_.at_end_of_log().apply_to(poll)) bytes = {};
-    if (poll.min_yes == 0 || group_.machine->level() >= consensus::level_of_min_yes)
-        return std::nullopt;
-    auto error = raise_level(consensus::level_of_min_yes, consensus::min_yes_unsupported());
-    if (!error || error->code != ErrorCode::refused || poll.absent == 0) return error;
-    // A member of 0.1.0 can count only the members that are present.
-    poll.min_yes = poll.absent = 0;
-    bytes = {};
-    return std::nullopt;
+bool Appender::awaits_level() const {
+    return group_.machine->level() < context_.options.level && raised_in_ != group_.term();
 }
 
-/// Raises the group's protocol level to `level` by appending a RaiseLevel entry, unless this leader
-/// has already done so in this term. Returns `unsupported` if a member does not support `level`.
-std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& unsupported) {
-    if (raised_in_ == group_.term() && raised_to_ >= level) return std::nullopt;
-    bool supported = group_.machine->level_of_all() >= level;
-    // Also check the Joins that are not applied yet. They precede the RaiseLevel entry, which has
-    // no effect if any member at that point in the log lacks support.
-    group_.for_each_unapplied([&](const consensus::Command& command) {
-        const auto* join = std::get_if<consensus::Join>(&command);
-        if (join != nullptr && join->member.level < level) supported = false;
+/// Appends a RaiseLevel once every present member has announced this leader's level. OlderPeers
+/// queries those that have not, and checks an absent voter when it returns.
+void Appender::raise_level() {
+    if (!awaits_level() || !is_open()) return;
+    const consensus::RaiseLevel raise{context_.options.level};
+    const auto has_announced = [&](MemberId id) {
+        return id == context_.self || peers_.level_of(id) >= raise.level;
+    };
+    bool is_ready = std::ranges::all_of(group_.roster(), [&](const MemberRecord& member) {
+        return has_announced(member.id) || !peers_.is_present(member.id);
     });
-    if (!supported) return unsupported;
-    const consensus::RaiseLevel raise{level};
-    if (auto error = put_in(kind_of(raise), consensus::encode(raise))) return error;
-    raised_in_ = group_.term();
-    raised_to_ = level;
-    return std::nullopt;
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        if (const auto* join = std::get_if<consensus::Join>(&command))
+            is_ready &= has_announced(join->member.id);
+    });
+    if (is_ready && !put_in(kind_of(raise), consensus::encode(raise))) raised_in_ = group_.term();
 }
 
 std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
@@ -266,6 +226,7 @@ void Appender::append(const consensus::Command& command) {
 }
 
 void Appender::take_early() {
+    raise_level();
     if (!unapplied_.empty()) prune_unapplied();
     if (early_.empty() && unstamped_.empty()) return;
     drop_queues_of_earlier_term();
@@ -276,7 +237,7 @@ void Appender::take_early() {
         Payload bytes;
         (void)take_now(command, bytes);
     }
-    if (group_.raft->commit_index() == 0) return;
+    if (group_.raft->commit_index() == 0 || awaits_level()) return;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
         Payload bytes = std::move(early_.front());
         early_.pop_front();

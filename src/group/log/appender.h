@@ -33,9 +33,14 @@ namespace quorate::group {
 /// the group's limits.
 class Appender {
 public:
-    Appender(Context& context, const GroupState& group, FrameSender& sender,
+    Appender(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
              const ActionClocks& clocks, PollManager& polls)
-        : context_(context), group_(group), sender_(sender), clocks_(clocks), polls_(polls) {}
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          sender_(sender),
+          clocks_(clocks),
+          polls_(polls) {}
 
     /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
@@ -56,7 +61,7 @@ public:
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
     /// Appends the commands that take() has queued, until this loop iteration's limit on copied
     /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
-    /// commit. Call it in every loop iteration.
+    /// commit. Also raises the protocol level. Call it in every loop iteration.
     void take_early();
     /// Accepts or rejects each queued Retime for which the round trips are now known. Sends the
     /// rejections to followers, and returns those of this member. Call it in every loop iteration.
@@ -70,11 +75,12 @@ private:
     void prune_unapplied();
     std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
-    std::optional<Error> set_threshold(consensus::OpenPoll& poll, Payload& bytes);
-    std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
+    bool awaits_level() const;
+    void raise_level();
 
     Context& context_;
     const GroupState& group_;
+    const Peers& peers_;
     FrameSender& sender_;
     const ActionClocks& clocks_;
     PollManager& polls_;
@@ -94,7 +100,6 @@ private:
     base::RecyclingDeque<decltype(unapplied_)::iterator> unapplied_by_index_;
     raft::Term early_in_ = 0;   ///< The term in which the containers above were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
-    std::uint16_t raised_to_ = 0;
 };
 
 /// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,

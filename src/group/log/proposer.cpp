@@ -18,12 +18,6 @@ Error retry_too_old() {
             "the retried request is too old: the group no longer knows whether it was applied"};
 }
 
-bool is_machine_command(const Payload& bytes) {
-    const auto command = consensus::decode(bytes);
-    const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
-    return message != nullptr && message->for_machine;
-}
-
 }  // namespace
 
 Error original_was_rejected() {
@@ -313,13 +307,8 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     pending.is_retime = std::holds_alternative<consensus::Retime>(command);
     const bool can_be_repeated = consensus::can_be_repeated(command);
     auto* message = std::get_if<consensus::OrderedMessage>(&command);
-    if (message != nullptr && message->for_machine) {
-        // A leader of an older version would take the command for an ordinary message.
-        const MemberRecord* const leader = group_.find(group_.leader());
-        const auto level = leader != nullptr ? leader->level : group_.machine->level();
-        if (level < consensus::level_of_machines) return io::machines_unsupported();
-        if (leads) message->sent_ns = context_.clock.realtime().count();
-    }
+    if (message != nullptr && message->for_machine && leads)
+        message->sent_ns = context_.clock.realtime().count();
     Payload bytes;
     if (staged != nullptr) {
         consensus::write_ordered_head(*message, staged->header());
@@ -359,21 +348,16 @@ void Proposer::refused(const wire::ProposalReply& reply) {
         ++context_.drops.stale;
         return;
     }
-    if (reply.error == ErrorCode::refused && is_machine_command(ended->command)) {
-        return refuse(reply.request, *ended, reply.error, io::machines_unsupported().message);
-    }
-    // This member has checked the protocol level of a retime, so only the round trip can be at
-    // fault.
     if (reply.error == ErrorCode::refused && ended->is_retime) {
         return refuse(reply.request, *ended, reply.error,
                       "election_min is too short for the leader's round trip to a quorum, which "
                       "the leader's metrics show: choose a longer election_min, or first transfer "
                       "leadership to a member with faster links");
     }
-    if (reply.error == ErrorCode::refused && ended->command.size() == 0) {
+    if (reply.error == ErrorCode::refused) {
         return refuse(reply.request, *ended, reply.error,
-                      "the request needs a newer protocol level than a member of the group "
-                      "supports: upgrade all members");
+                      "the leader runs release 0.4.0, and has not raised the group's protocol "
+                      "level for this request: upgrade all members");
     }
     const bool full = reply.error == ErrorCode::would_block;
     if (!full) {
@@ -414,8 +398,8 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
         // Check that the applied entry is this member's own. A clone (a process on a copy of the
-        // data directory) can use the same request numbers, and older Quorate versions do not
-        // detect clones. If this member has not retried the request, a clone must be involved if:
+        // data directory) can use the same request numbers until the group has detected it.
+        // If this member has not retried the request, a clone must be involved if:
         // - the request number is in the log twice (`is_repeated`), or
         // - the request has registry operations (`parts`) but the result has none, or vice versa.
         const bool is_foreign = ended->component_request == serial && done.ok() &&

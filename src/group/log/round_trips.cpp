@@ -20,12 +20,7 @@ void RoundTrips::record(MemberId from, const wire::RaftFrame& frame) {
         !group_.raft->configuration().is_voter(from)) {
         return;
     }
-    // Quorate 0.3.0 does not report how long it held a reply. It may have waited for its disk for
-    // half a heartbeat, unless it stores nothing.
-    Nanos held_for = frame.held_for;
-    if (held_for == Nanos{} && context_.options.spec.durable)
-        held_for = context_.timing().heartbeat / 2;
-    const Nanos took = std::max(context_.time.elapsed - reply->sent - held_for, Nanos{});
+    const Nanos took = std::max(context_.time.elapsed - reply->sent - frame.held_for, Nanos{});
 
     if (!links_.contains(from))
         std::erase_if(links_, [this](const auto& each) { return is_stale(each.second); });

@@ -84,13 +84,6 @@ struct CommandHandler::Commands {
                     : "a witness cannot send ordered messages: it stores no application data");
             return;
         }
-        if (command.for_machine && parts.inside && !supports_machines(parts.group, parts.peers)) {
-            return context.failed(command.request, io::machines_unsupported());
-        }
-        if (command.needs_versions && parts.inside &&
-            !supports_machine_versions(parts.group, parts.peers)) {
-            return context.failed(command.request, io::machine_versions_unsupported());
-        }
         if (command.for_machine && parts.inside) {
             parts.inside->checkpoints.before_command(
                 command.request, staged != nullptr ? staged->data().view() : command.data.view(),
@@ -154,11 +147,9 @@ struct CommandHandler::Commands {
                                  .timeout = asked.timeout,
                                  .action = action,
                                  .min_yes = asked.min_yes};
-        if (parts.inside && supports_level(parts.group, parts.peers, consensus::level_of_min_yes)) {
+        if (parts.inside) {
             // A leader of 0.4.0 does not count the absent members. Any later one counts them again.
             allowing_for_pair(parts.group.machine->attendance(), parts.group).apply_to(poll);
-        } else if (parts.inside && asked.min_yes > 0) {
-            return context.failed(asked.request, consensus::min_yes_unsupported());
         }
         parts.proposer.ask(asked.request, std::move(poll), deadline);
     }
@@ -174,9 +165,7 @@ struct CommandHandler::Commands {
 
     void operator()(io::RequestAction& command) const {
         const auto id = context.random.id<PollId>();
-        const auto terms = parts.action_clocks.terms_for(
-            command, command.is_relative && parts.inside &&
-                         supports_level(parts.group, parts.peers, consensus::level_of_fleets));
+        const auto terms = parts.action_clocks.terms_for(command);
         if (terms) return open_poll(command, id, *terms);
         // The measurement that would accept this clock needs a leader, so do not blame the clock.
         const std::optional<Error> cause = parts.action_clocks.must_wait(command)
@@ -207,12 +196,6 @@ struct CommandHandler::Commands {
     }
 
     void operator()(io::AskForTiming& command) const {
-        // If the group's protocol level is too low for a change of timing, fail the request here. A
-        // leader of an older version could not decode it and would not reply.
-        const auto refusal = context.life.is_joined()
-                                 ? consensus::find_refusal_of_retiming(parts.group.machine->level())
-                                 : std::nullopt;
-        if (refusal) return context.failed(command.request, *refusal);
         parts.proposer.ask(command.request,
                            consensus::Retime{context.self, command.request, command.timing},
                            deadline);

@@ -129,7 +129,7 @@ struct EffectHandler::Effects {
         if (parts.inside->driver.is_before_start()) {
             parts.armed_actions.opened_before_start(poll->id);
         }
-        parts.armed_actions.opened(*poll, *parts.group.machine);
+        parts.armed_actions.opened(*poll);
         parts.inside->polls.opened(*poll);
         parts.poll_recorder.opened(*poll);
         parts.proposer.settled(poll->requester, effect.request, poll->id);
@@ -168,7 +168,7 @@ struct EffectHandler::Effects {
 
     void operator()(const consensus::ActionArmed& effect) const {
         parts.persist_if_missed(effect.action);
-        parts.armed_actions.agreed(effect.action, *parts.group.machine);
+        parts.armed_actions.arm(effect.action);
     }
 
     void operator()(const consensus::ActionOff& effect) const {

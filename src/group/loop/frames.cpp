@@ -51,6 +51,7 @@ void FrameHandler::take_frame(const io::FrameArrived& arrived) {
         ++context_.drops.other_group;
         return;
     }
+    if (parts_.older_peers.is_older(*frame)) return take_older_frame(arrived, *frame);
     if (!restarts_.is_of_accepted_start(arrived, *frame)) return;
     parts_.notice_start(header.sender, header.start());
     parts_.failure_detector.speaks(header.sender);
@@ -98,6 +99,18 @@ void FrameHandler::take_readers_frame(const io::FrameArrived& arrived, const wir
         parts_.inspections.asked(frame.header, *query, parts_.sender.origin_of(arrived));
 }
 
+void FrameHandler::take_older_frame(const io::FrameArrived& arrived, const wire::Frame& frame) {
+    if (const auto* hello = std::get_if<wire::Hello>(&frame.body))
+        parts_.transport.learn_key(hello->self.endpoint, arrived.key);
+    if (const auto why = parts_.older_peers.take(frame)) return transitions_.refuse(*why);
+    // No verdict can settle a split with an older incarnation, so only report it.
+    const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
+    if (inside_ && reply != nullptr && reply->standing.lease &&
+        frame.header.incarnation != group_.incarnation() &&
+        parts_.discovery.asked_at(*reply) != base::long_ago)
+        inside_->rivals.note_other_leader(frame.header.sender, reply->self);
+}
+
 /// Handles a beacon datagram. Datagrams are unauthenticated even if the group uses keys, so a
 /// Beacon is only a hint of an endpoint, and any other kind of frame is dropped.
 void FrameHandler::take_datagram(const Payload& bytes) {
@@ -132,7 +145,7 @@ void FrameHandler::dispatch_frame(const wire::Header& from, const wire::Body& bo
         Parts& parts;
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
-            parts.peers.describes_itself(from.sender, m.self, m.standing);
+            parts.peers.describes_itself(from.sender, m.standing);
             parts.discovery.greeted(from, m);
             parts.missing.compare(from.sender, m.self, m.standing, m.spec);
             if (m.self.role == Role::member) parts.pair.note_epoch(from.sender, m.standing);
@@ -142,12 +155,12 @@ void FrameHandler::dispatch_frame(const wire::Header& from, const wire::Body& bo
             if (!m.standing.leader) handler.note_leaderless(from);
             parts.founding.note_data(from, m.self, m.standing);
             if (!parts.inside || m.standing.incarnation == parts.group.incarnation()) return;
-            const GroupSpec theirs = spec_once_retimed(parts.context, m.spec, m.self, m.standing);
+            const GroupSpec theirs = spec_once_retimed(parts.context, m.spec, m.standing);
             if (differ_in_size_alone(theirs, parts.context.options.spec))
                 parts.inside->rivals.note_epoch(from, m.standing);
         }
         void operator()(const wire::HelloReply& m) {
-            parts.peers.describes_itself(from.sender, m.self, m.standing);
+            parts.peers.describes_itself(from.sender, m.standing);
             handler.take_hello_reply(from, m);
             parts.missing.compare(from.sender, m.self, m.standing, m.spec);
         }
@@ -374,6 +387,7 @@ void FrameHandler::take_raft(const wire::Header& from, const raft::Message& mess
         if (install != nullptr) parts_.joining.take_state(from, *install);
         if (!inside_) return;
     } else {
+        if (!parts_.older_peers.may_hear(from.sender)) return;
         if (inside_->stuck_leader.ignores(message, now())) return;
         const bool is_reply = std::holds_alternative<raft::AppendReply>(message) ||
                               std::holds_alternative<raft::SnapshotReply>(message);

@@ -17,6 +17,7 @@ public:
 
 private:
     void take_readers_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
+    void take_older_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);

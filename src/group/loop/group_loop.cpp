@@ -73,8 +73,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
     context_.lineage.run = stored.run;
-    if (context_.options.level >= consensus::level_of_start_tokens)
-        context_.lineage.tokens = stored.tokens;
+    context_.lineage.tokens = stored.tokens;
     if (stored.only_joins || context_.options.member.join_only) context_.life.forbid_founding();
     GroupSpec& spec = context_.options.spec;
     context_.all_vote = spec.max_voters == GroupSpec::max_size;
@@ -329,7 +328,9 @@ void GroupLoop::Impl::on_heartbeat() {
     peers_.recount_peers();
     if (context_.is_leaderless()) parts_.leaderless.on_heartbeat();
     if (inside_ && group_.machine->level() > context_.options.level) {
-        return transitions_.refuse(outdated_level_message(context_.options.group));
+        return transitions_.refuse(
+            "the group " + context_.options.group +
+            " uses a newer protocol level than this member supports: upgrade this member");
     }
     if (inside_ && !context_.life.is_leaving()) membership_.rejoin_if_needed();
     parts_.messages.on_heartbeat();

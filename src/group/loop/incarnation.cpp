@@ -15,7 +15,7 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
                 }),
       polls(context, clocks, *group.machine,
             [this](const consensus::Command& command) { appender.append(command); }),
-      appender(context, group, sender, clocks, polls),
+      appender(context, group, peers, sender, clocks, polls),
       forwarder(group, sender, std::move(stuck)),
       syncs(context,
             [this, &context, &group, &sender](std::uint64_t round) {
@@ -52,7 +52,7 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
                   [&proposer](consensus::Command command) {
                       return !proposer.propose(std::move(command));
                   }),
-      replica_reporter(context, group, peers,
+      replica_reporter(context, group,
                        [&proposer](consensus::Command command) {
                            return !proposer.propose(std::move(command));
                        }),

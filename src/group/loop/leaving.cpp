@@ -8,9 +8,6 @@ namespace quorate::group {
 
 namespace {
 constexpr auto longest_leave = std::chrono::seconds(2);
-/// The lowest protocol level at which a member may evict itself, by proposing a Leave with the
-/// reason `lost`. An older leader rejects that proposal.
-constexpr std::uint16_t level_of_self_eviction = 5;
 }  // namespace
 
 void Leaving::begin(RequestId request, bool stays_member) {
@@ -54,8 +51,7 @@ bool Leaving::drain_messages() {
     // Peers that may have missed messages need the counts in a Leave to detect the loss, even if
     // this member only stops.
     const bool all_read = drain_.is_complete() && messages_.evicted_receivers().empty();
-    needs_entry_ |= group_.raft && !all_read && watch_.has_quorum() &&
-                    supports_level(group_, peers_, level_of_self_eviction);
+    needs_entry_ |= group_.raft && !all_read && watch_.has_quorum();
     return false;
 }
 

@@ -31,7 +31,6 @@ public:
             std::function<void(consensus::Leave)> propose)
         : context_(context),
           group_(group),
-          peers_(peers),
           watch_(watch),
           messages_(messages),
           drain_(context, group, peers, std::move(challenge)),
@@ -65,7 +64,6 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    const Peers& peers_;
     const QuorumWatch& watch_;
     Messages& messages_;
     MessageDrain drain_;

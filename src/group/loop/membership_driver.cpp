@@ -11,6 +11,7 @@ void MembershipDriver::look_for_group() {
         return;
     }
     if (parts_.founding.is_under_way()) parts_.founding.on_turn();
+    if (parts_.older_peers.delays_start()) return parts_.joining.stop();
     const MemberId former = context_.self;
     if (!inside_ && parts_.joining.on_turn()) {
         parts_.founding.restart_wait();
@@ -48,7 +49,7 @@ void MembershipDriver::rejoin_if_needed() {
         // it handles a restarted member's JoinRequest.
         if (context_.run > 0 && !context_.life.is_admitted() && group_.leader())
             parts_.discovery.verify(parts_.sender.endpoint_of(group_.leader()));
-        parts_.joining.ask_again();
+        if (!parts_.older_peers.delays_start()) parts_.joining.ask_again();
         if (context_.run == 0 || context_.life.is_admitted() || parts_.watch.is_led()) return;
         // This restarted member hears no leader. Peers may be dropping its frames because they
         // consider its data directory a copy. To find out, send a Hello to every roster member: a

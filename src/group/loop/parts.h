@@ -10,6 +10,7 @@
 #include "group/loop/incarnation.h"
 #include "group/loop/leaving.h"
 #include "group/loop/links.h"
+#include "group/loop/older_peers.h"
 #include "group/loop/program.h"
 #include "group/machines/machine_publisher.h"
 #include "group/membership/auto_repair.h"
@@ -92,6 +93,7 @@ struct Parts {
                                 return inside ? inside->rivals.seniority_for(receiver)
                                               : wire::Seniority{};
                             }};
+    OlderPeers older_peers{context, group, peers, sender, discovery, founding, joining, access};
     LeaderlessGroup leaderless{context, group, peers, sender, failure_detector};
     Pair pair{context, group,
               peers,   failure_detector,
@@ -136,7 +138,7 @@ struct Parts {
         context, group,   transport,
         watch,   seats,   leadership,
         disk,    mailbox, [this](GroupStatus& status) { complete_status(status); }};
-    MachinePublisher machine_publisher{context, group, peers, watch, mailbox};
+    MachinePublisher machine_publisher{context, group, watch, mailbox};
     Inspections inspections;
     Links links{context,  group,   peers,      sender, transport, discovery.hellos(),
                 messages, joining, inspections};

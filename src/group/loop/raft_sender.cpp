@@ -35,7 +35,8 @@ void RaftSender::send(const std::vector<raft::Outgoing>& messages) {
     const bool is_stuck =
         group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_, *group_.raft);
     for (const raft::Outgoing& outgoing : messages) {
-        if (!parts_.links.reaches(outgoing.to)) continue;
+        if (!parts_.links.reaches(outgoing.to) || !parts_.older_peers.may_send_to(outgoing.to))
+            continue;
         // Let a member whose replies are lost time out (stuck_leader_watch.h).
         if (is_stuck &&
             parts_.failure_detector.last_heard_at(outgoing.to) + context_.timing().peer_timeout <

@@ -105,18 +105,17 @@ void RestartHandler::handle_outdated_reply(const wire::Header& from,
     // At `run_known_at`, this member accepted a different process under the sender's id. As proof
     // that the sender was still running then, require a reply to a Hello that was sent later.
     //
-    // `run_known_at` is unknown if the sender left the roster long ago. Then require only a start
-    // token, so that the sender's starts can be checked against the log below.
-    const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
-    const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
+    // `run_known_at` is unknown if the sender left the roster long ago. Then rely on the check of
+    // the sender's starts against the log below.
+    const bool is_recent =
+        peer == nullptr || peer->run_known_at == base::never || asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
-        if (from.token != 0 && !reply.provenance.admitted) return;
+        if (!reply.provenance.admitted) return;
         // This member's log records the last start under the sender's id. If the sender's own list
         // of starts (`lineage`) lacks that start, the sender's history has diverged from this log.
-        // A sender without a start token cannot be checked, so treat it as diverged too. Accept any
-        // other sender, and leave it to Raft to detect conflicting entries.
-        if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
+        // Accept any other sender, and leave it to Raft to detect conflicting entries.
+        if (lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return parts_.accept_start(from.sender, from.start());
     }
@@ -202,7 +201,8 @@ void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
     const wire::Header& from = frame.header;
     const base::Start own = context_.start();
     if (!inside_ || from.incarnation != group_.incarnation() || from.token == 0 || own.token == 0 ||
-        from.start() == own || !parts_.access.may_speak_for(arrived, frame))
+        from.start() == own || parts_.older_peers.is_older(frame) ||
+        !parts_.access.may_speak_for(arrived, frame))
         return;
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         parts_.transport.learn_key(hello->self.endpoint, arrived.key);

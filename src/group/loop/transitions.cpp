@@ -55,8 +55,8 @@ void Transitions::enter(std::shared_ptr<const raft::Snapshot> snapshot,
                         std::unique_ptr<consensus::StateMachine> machine, Nanos withhold_until) {
     enter(std::make_unique<Raft>(raft_options(withhold_until), context_.time, std::move(snapshot)),
           std::move(machine));
-    // Queue the age before the snapshot. A snapshot without an age looks like one that version
-    // 0.3.0 wrote, whose age comes from the wall clock.
+    // Queue the age before the snapshot. Without a stored age, a restart would estimate it from the
+    // wall clock.
     inside_->ages.store_age();
     inside_->driver.begin();
 }

@@ -58,13 +58,10 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     seen_ = group_.machine->user_machines().control_changed_at();
     has_more_chunks_ = false;
     if (replicas.empty() && progress_.empty()) return;
-    if (!context_.life.is_joined() || context_.life.is_leaving() || !group_.leader() ||
-        !supports_machines(group_, peers_))
-        return;
+    if (!context_.life.is_joined() || context_.life.is_leaving() || !group_.leader()) return;
     detach_removed(replicas);
     for (const io::LocalReplica& replica : replicas) {
         if (replica.closed || replica.signals->removed) continue;
-        if (replica.version != 0 && !supports_machine_versions(group_, peers_)) continue;
         if (replica.member == context_.self) drive(replica, progress_[replica.name]);
     }
 }
@@ -128,8 +125,7 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
     const consensus::UserMachines& machines = group_.machine->user_machines();
     const UserMachine* const machine = machines.find(replica.name);
     if (progress.replica == replica.signals &&
-        (machine == nullptr || machine->control->created_at != progress.created_at) &&
-        group_.machine->level() >= consensus::level_of_machine_versions) {
+        (machine == nullptr || machine->control->created_at != progress.created_at)) {
         replica.signals->removed = true;
         return;
     }
@@ -150,8 +146,6 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
         progress.stage_since = progress.proposed_at = context_.now();
     }
     progress.pin.update(context_, group_, peers_, replica.snapshot, *machine);
-    if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen)
-        progress.compared_at = checkpoint.offset;
     auto step = next_step(replica, *machine, progress);
     if (step == Step::upload && progress.pin.is_active()) step = Step::abandon;
     if (step == Step::upload) return upload(replica, *machine, progress);
@@ -172,17 +166,7 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
         if (is_newer_observer(control, command.sender)) continue;
         // The submitter has not waived this command, so assume that it has reported the command to
         // its user as successful.
-        //
-        // A submitter at protocol level 4 cannot send waivers, so compare snapshots instead. If the
-        // submitter's snapshot has the same checksum as `own`, then `own` contains the effect of
-        // every command that the submitter has reported as successful.
-        const MemberRecord* const sender = group_.find(command.sender);
-        const consensus::SnapshotReport* const report =
-            control.checkpoint.report_of(command.sender);
-        const bool agrees =
-            sender != nullptr && sender->level < consensus::level_of_machine_versions &&
-            report != nullptr && report->has_snapshot && report->checksum == own.report.checksum;
-        if (!agrees) return command.sender;
+        return command.sender;
     }
     return {};
 }
@@ -252,11 +236,7 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
                 own.state.size() == checkpoint.chosen->state_bytes &&
                 own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
-            // A replica that opens a checkpoint without new commands, as one of version 0.3.0 does,
-            // would otherwise keep doing so.
-            const bool is_wanted = machine.upload.size() > 0 ||
-                                   progress.compared_at == checkpoint.offset ||
-                                   needs_upload(replica, machine);
+            const bool is_wanted = machine.upload.size() > 0 || needs_upload(replica, machine);
             return has_bytes && is_wanted && may_upload(own, machine) ? Step::upload
                                                                       : Step::abandon;
         }

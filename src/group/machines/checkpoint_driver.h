@@ -27,16 +27,6 @@
 
 namespace quorate::group {
 
-/// Returns whether the group can use state machines.
-inline bool supports_machines(const GroupState& group, const Peers& peers) {
-    return supports_level(group, peers, consensus::level_of_machines);
-}
-
-/// Returns whether the group supports versioned state machines and the removal of state machines.
-inline bool supports_machine_versions(const GroupState& group, const Peers& peers) {
-    return supports_level(group, peers, consensus::level_of_machine_versions);
-}
-
 class CheckpointDriver {
 public:
     /// Proposes a command. Returns false if it could be neither appended to the log nor forwarded
@@ -89,8 +79,6 @@ private:
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         Upload upload;
-        /// The offset of the last checkpoint that chose a snapshot but uploaded none.
-        std::optional<std::uint64_t> compared_at;
         /// These two fields keep a replica from recreating a machine that was removed. `replica`
         /// identifies the last local replica that ran while the machine existed. `created_at`
         /// distinguishes that machine from a later one of the same name.

@@ -116,7 +116,7 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
     const std::uint32_t trusted_version = std::max(own.report.version, control.members_version());
     std::size_t agreeing = 0;
     for (const consensus::SnapshotReport& other : checkpoint.reports) {
-        // An observer that runs Quorate 0.3.0 offers its snapshot even if the members outrank it.
+        // An observer may have offered its snapshot although the members outrank it.
         if (contradicts(own, other) && other.version <= trusted_version &&
             !is_overruled(own, other.replica, control)) {
             return io::Dispute{other.replica, checkpoint.reports.size()};
@@ -252,12 +252,6 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica that cannot apply the stored commands has no use for the stored snapshot. On
-        // Quorate 0.2.0 (`awaits_absent` is false), recognize such a replica by its error message,
-        // because it may refuse the commands even if it has the required_version().
-        if (!other.awaits_absent &&
-            other.problem.find("stored commands need version") != std::string::npos)
-            return false;
         return other.version < own.report.version &&
                other.version >=
                    std::max(control.snapshot_report.version, control.required_version()) &&

@@ -46,20 +46,12 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     const consensus::UserMachines& machines = group_.machine->user_machines();
     const bool changed = view_.member != context_.self || synced != (view_.synced != 0) ||
                          machines.changed_at() != view_.machines.changed_at();
-    if (!changed && context_.now() < check_at_) return;
+    if (!changed && (!wakes_replicas_ || context_.now() < check_at_)) return;
     check_at_ = context_.now() + context_.timing().heartbeat;
-    const bool supported = supports_machines(group_, peers_);
-    const bool supports_versions = supports_machine_versions(group_, peers_);
-    if (!changed && !wakes_replicas_ && supported == view_.supported &&
-        supports_versions == view_.supports_versions) {
-        return;
-    }
     view_.incarnation = group_.incarnation();
     view_.member = context_.self;
     view_.applied = applied;
     if (synced != (view_.synced != 0)) view_.synced = synced ? ++synced_periods_ : 0;
-    view_.supported = supported;
-    view_.supports_versions = supports_versions;
     view_.is_observer = context_.options.member.role == Role::observer;
     view_.restarted_at = restarted_at(applied);
     view_.machines = machines;

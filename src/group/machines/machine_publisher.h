@@ -14,9 +14,9 @@ namespace quorate::group {
 
 class MachinePublisher {
 public:
-    MachinePublisher(Context& context, const GroupState& group, const Peers& peers,
-                     const QuorumWatch& watch, io::Mailbox& mailbox)
-        : context_(context), group_(group), peers_(peers), watch_(watch), mailbox_(mailbox) {}
+    MachinePublisher(Context& context, const GroupState& group, const QuorumWatch& watch,
+                     io::Mailbox& mailbox)
+        : context_(context), group_(group), watch_(watch), mailbox_(mailbox) {}
 
     /// Invalidates the last sync if this member may have missed commits since. If the component has
     /// replicas, starts a new sync when one is needed.
@@ -40,7 +40,6 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    const Peers& peers_;
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     io::MachineView view_;  ///< the last view that was published

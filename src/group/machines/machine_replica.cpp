@@ -164,16 +164,11 @@ bool MachineReplica::was_removed(const io::MachineView& view) {
     if (signals().removed) return true;
     const UserMachine* const machine = view.machines.find(name());
     if (machine != nullptr && !created_at_) created_at_ = machine->control->created_at;
-    return created_at_ && view.supports_versions &&
-           (machine == nullptr || machine->control->created_at != *created_at_);
+    return created_at_ && (machine == nullptr || machine->control->created_at != *created_at_);
 }
 
 void MachineReplica::check_support(const io::MachineView& view) {
-    std::optional<Error> refusal =
-        view.supported ? view.machines.check_name(name()) : io::machines_unsupported();
-    if (!refusal && status_.version != 0 && !view.supports_versions) {
-        refusal = io::machine_versions_unsupported();
-    }
+    std::optional<Error> refusal = view.machines.check_name(name());
     if (const std::uint32_t required = stored().control->required_version();
         status_.version < required) {
         refusal = Error{ErrorCode::machine_failed,

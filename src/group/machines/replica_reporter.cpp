@@ -136,9 +136,7 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     if (std::exchange(note.unverified, replica.is_unverified()) != replica.is_unverified())
         tracked.note_due = base::long_ago;
     note.current = follows && replica.ready && !note.cursor;
-    const bool has_version = replica.version != 0 && supports_machine_versions(group_, peers_);
-    // Version 0.3.0 derives the commands' required version from `version` alone, also when it
-    // replays this log after a rollback.
+    const bool has_version = replica.version != 0;
     note.version = has_version ? replica.counted_version(*machine.control) : 0;
     if (note.unconfirmed_version != 0 && note.version == replica.version &&
         replica.signals->rollback_version != 0) {

@@ -20,9 +20,8 @@ namespace quorate::group {
 
 class ReplicaReporter {
 public:
-    ReplicaReporter(Context& context, const GroupState& group, const Peers& peers,
-                    CheckpointDriver::Propose propose)
-        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+    ReplicaReporter(Context& context, const GroupState& group, CheckpointDriver::Propose propose)
+        : context_(context), group_(group), propose_(std::move(propose)) {}
 
     /// Proposes the notes, waivers and claims (see the top of this file) that the replicated state
     /// lacks. Call it in every loop iteration. Also call it before handling the component's
@@ -90,7 +89,6 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    const Peers& peers_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
     /// The next time to remove the notes of destroyed replicas from the replicated state

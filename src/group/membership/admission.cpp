@@ -11,17 +11,7 @@ namespace quorate::group {
 
 namespace {
 constexpr std::size_t max_newcomers = 1024;
-
-/// Returns 0 if the simulator runs this member as a release without start tokens.
-std::uint32_t token_of(const Context& context, base::Start start) {
-    return context.options.level >= consensus::level_of_start_tokens ? start.token : 0;
-}
 }  // namespace
-
-std::string outdated_level_message(const std::string& group) {
-    return "the group " + group +
-           " uses a newer protocol level than this member supports: upgrade this member";
-}
 
 Admission::Admission(Context& context, const GroupState& group, FrameSender& sender,
                      FailureDetector& failure_detector, Peers& peers, const QuorumWatch& watch,
@@ -131,24 +121,15 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     if (const auto difference = find_difference_in(request.spec)) {
         GroupSpec retimed = request.spec;
         retimed.timing = group_.machine->spec().timing;
-        refuse(group + std::string(other_specification) + *difference +
+        refuse(group + " has agreed on another specification: " + *difference +
                    " as the joining member requests",
                find_difference_in(retimed) == difference ? Refusal::spec : Refusal::timing);
         context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
-    // Only a member that supports pairs can request that spec.
-    const bool checks_hello = requires_level_7() && !spec.pair;
-    const std::uint16_t announced = newest_level_of(context_, peers_, id);
-    if (request.self.level < std::min(group_.machine->level(), consensus::newest_roster_level) ||
-        (checks_hello && announced != 0 && announced < consensus::level_of_pairs)) {
-        refuse(outdated_level_message(context_.options.group));
-        context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
-        return;
-    }
-    // Until this leader is up to date, a predecessor may have raised the level unnoticed.
     if (group_.has(id, start.run) || !group_.raft->is_up_to_date()) return;
-    if (checks_hello && announced == 0)
+    // Only a Hello shows that the newcomer is no older process.
+    if (id != context_.self && peers_.level_of(id) == 0)
         return peers_.request_reply(request.self.endpoint, context_.now());
     if (newcomers_.size() >= max_newcomers && !newcomers_.contains(id)) return;
     Newcomer& newcomer = newcomers_[id];
@@ -165,8 +146,9 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         if (witnesses >= most) {
             if (all_heard_since(must_be_heard_since,
                                 [](Role role) { return role == Role::witness; })) {
-                refuse(group + " has " + std::to_string(witnesses) + std::string(witness_limit) +
-                           std::to_string(spec.size) + " allows at most " + std::to_string(most) +
+                refuse(group + " has " + std::to_string(witnesses) +
+                           " witnesses, and its size of " + std::to_string(spec.size) +
+                           " allows at most " + std::to_string(most) +
                            ": start this process as a full member instead",
                        Refusal::witnesses);
             }
@@ -177,7 +159,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     if (counts && group_.machine->deployed() >= group_.machine->places()) {
         if (all_heard_since(must_be_heard_since,
                             [](Role role) { return role != Role::observer; })) {
-            refuse(std::string(group_full) + group + " has size " + std::to_string(spec.size) +
+            refuse("group_full: " + group + " has size " + std::to_string(spec.size) +
                        " and all of its members are alive: stop a member" +
                        (spec.pair ? "" : " or resize the group"),
                    Refusal::group_full);
@@ -190,7 +172,6 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     // Mark a tie-breaker in its Join, so that no poll opens with it in the electorate.
     std::vector<Property> properties;
     if (request.tie_breaker || is_tie_breaker(context_, peers_, id)) {
-        adopt_level_7();
         properties = {consensus::tie_breaker_property()};
         // A Join keeps the properties of a listed member, which may not have been a tie-breaker.
         const MemberRecord* listed = group_.find(id);
@@ -198,8 +179,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
             propose_(consensus::SetProperties{id, properties});
     }
     propose_(consensus::Join{{id, request.self.name, request.self.endpoint, request.self.role,
-                              std::move(properties), start.run, request.self.level,
-                              token_of(context_, start)}});
+                              std::move(properties), start.run, request.self.level, start.token}});
 }
 
 bool Admission::all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const {
@@ -216,8 +196,6 @@ void Admission::on_heartbeat() {
         return entry.second.last_asked + timeout < context_.now();
     });
     context_.clear_seat_check();
-    const bool all_keep_tokens = group_.machine->level_of_all() >= consensus::level_of_start_tokens;
-    tokens_were_dropped_ |= !all_keep_tokens;
     if (!group_.leads() || !group_.raft->established() || group_.raft->handing_on()) return;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
@@ -236,28 +214,19 @@ void Admission::on_heartbeat() {
                           (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});
     }
-    // An older member's snapshot may lack tokens that this leader has, so repeat all of them once.
-    const bool repeats_tokens = all_keep_tokens && std::exchange(tokens_were_dropped_, false);
-    for (const MemberRecord& member : group_.roster()) update_record(member, repeats_tokens);
+    for (const MemberRecord& member : group_.roster()) update_record(member);
     keep_seats();
-    raise_level();
-    if (std::ranges::any_of(group_.roster(), consensus::is_tie_breaker)) adopt_level_7();
     if (!group_.machine->growing()) return;
-    if (const auto finish = sizes_.finish(may_seat_all())) propose_(*finish);
+    if (const auto finish = sizes_.finish(context_.all_vote)) propose_(*finish);
 }
 
-/// Proposes a Join that updates the roster if `member` has a new endpoint, or a start token that
-/// the roster lacks or that the caller wants to repeat. Does nothing while a Join or Leave for the
-/// member is pending: a second Join would be redundant, and a Join after a Leave would readmit the
-/// member.
-void Admission::update_record(const MemberRecord& member, bool repeats_token) {
+/// Proposes a Join that updates the roster if `member` has a new endpoint. Does nothing while a
+/// Join or Leave for the member is pending: a second Join would be redundant, and a Join after a
+/// Leave would readmit the member.
+void Admission::update_record(const MemberRecord& member) {
     const std::string& endpoint =
         member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member.id);
-    const base::Start running =
-        member.id == context_.self ? context_.start() : peers_.start_of(member.id);
-    const bool adds_token = member.token == 0 && running.run == member.run;
-    const std::uint32_t token = adds_token ? token_of(context_, running) : member.token;
-    if (endpoint == member.endpoint && (token == 0 || !(adds_token || repeats_token))) return;
+    if (endpoint == member.endpoint) return;
     // Skip a member that has restarted, because its own JoinRequest will update the endpoint.
     if (member.id == context_.self ? member.run < context_.run
                                    : sender_.has_started_since(member)) {
@@ -271,57 +240,14 @@ void Admission::update_record(const MemberRecord& member, bool repeats_token) {
             (join && join->member.id == member.id) || (leave && leave->member == member.id);
     });
     if (under_way) return;
-    propose_(consensus::Join{
-        {member.id, member.name, endpoint, member.role, {}, member.run, member.level, token}});
-}
-
-/// Proposes a higher protocol level once the roster has reached the group's size and every member
-/// supports that level.
-void Admission::raise_level() {
-    const consensus::StateMachine& machine = *group_.machine;
-    const std::uint16_t level = consensus::automatic_level(machine.level_of_all());
-    if (level <= machine.level() || machine.deployed() < machine.spec().size) return;
-    propose_level(level);
-}
-
-void Admission::propose_level(std::uint16_t level) {
-    if (context_.now() < raise_level_at_) return;
-    raise_level_at_ = context_.now() + context_.timing().election_max;
-    propose_(consensus::RaiseLevel{level});
-}
-
-/// Returns whether the group is at protocol level 7, or this leader has proposed that level.
-bool Admission::requires_level_7() const {
-    return group_.machine->level() >= consensus::level_of_pairs ||
-           (group_.leads() && adopted_in_ == group_.term());
-}
-
-/// Proposes protocol level 7 if every member has announced it, and no voter is absent.
-/// Sends a Hello to each member whose level is unknown. The entry applies unconditionally, so
-/// from then on consider() admits no older member.
-void Admission::adopt_level_7() {
-    if (group_.machine->level() >= consensus::level_of_pairs || !group_.raft->is_up_to_date())
-        return;
-    bool is_supported = true;
-    const auto check = [&](const MemberRecord& member) {
-        const std::uint16_t level = newest_level_of(context_, peers_, member.id);
-        if (level == 0) {
-            peers_.request_reply(sender_.endpoint_of(member.id), context_.now(),
-                                 context_.now() - context_.timing().election_max);
-        }
-        is_supported &= level >= consensus::level_of_pairs;
-    };
-    std::ranges::for_each(group_.roster(), check);
-    group_.for_each_unapplied([&](const consensus::Command& command) {
-        if (const auto* join = std::get_if<consensus::Join>(&command)) check(join->member);
-    });
-    // An absent voter receives entries before it is admitted, and may return with an older release.
-    for (const MemberId id : group_.raft->configuration().voters) is_supported &= group_.has(id);
-    if (!is_supported) return;
-    // A proposal of a lower level must not delay this one, which has to precede the caller's Join.
-    if (std::exchange(adopted_in_, group_.term()) != group_.term())
-        raise_level_at_ = base::long_ago;
-    propose_level(consensus::level_of_pairs);
+    propose_(consensus::Join{{member.id,
+                              member.name,
+                              endpoint,
+                              member.role,
+                              {},
+                              member.run,
+                              member.level,
+                              member.token}});
 }
 
 /// Returns the other voter of a pair if it is giving up its vote, and this leader is not stopping.
@@ -332,18 +258,9 @@ MemberId Admission::stopping_voter() const {
     return found == voters.end() || context_.life.is_leaving() ? MemberId{} : *found;
 }
 
-bool Admission::may_seat_all() const {
-    return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
-}
-
 /// Returns the maximum number of seats (voter slots) that the group may have now. An explicit
 /// max_voters is a fixed limit. With the default max_voters, the limit rises to the group's size
-/// once both of these hold:
-/// - The members support protocol level 6 (level_of_fleets).
-/// - More than half of that size is alive, so that the enlarged configuration has a quorum.
-///
-/// A size above max_explicit_voters also needs the switch to level 6 to be committed. Until it is,
-/// this function proposes the switch and returns the unchanged limit.
+/// once more than half of that size is alive, so that the enlarged configuration has a quorum.
 std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive) {
     const consensus::StateMachine& machine = *group_.machine;
     if (!context_.all_vote) return machine.spec().max_voters;
@@ -352,15 +269,11 @@ std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive
         std::max({machine.spec().max_voters, configuration.seats,
                   static_cast<std::uint32_t>(configuration.voters.size())});
     const std::uint32_t size = machine.coming_size();
-    if (size <= current || !may_seat_all()) return current;
+    if (size <= current) return current;
     const auto alive = std::ranges::count_if(group_.roster(), [&](const MemberRecord& member) {
         return member.role != Role::observer && is_alive(member.id);
     });
-    if (std::cmp_less_equal(alive, size / 2)) return current;
-    if (size <= base::max_explicit_voters || machine.level() >= consensus::level_of_fleets)
-        return size;
-    if (!hears_older_peer(context_, peers_)) propose_level(consensus::level_of_fleets);
-    return current;
+    return std::cmp_less_equal(alive, size / 2) ? current : size;
 }
 
 void Admission::keep_seats() {

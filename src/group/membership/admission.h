@@ -18,10 +18,6 @@
 
 namespace quorate::group {
 
-/// Returns the refusal message for a member whose protocol level is below the group's
-/// (consensus::RaiseLevel).
-std::string outdated_level_message(const std::string& group);
-
 class Admission {
 public:
     /// Proposes a command once. Admission itself retries commands that do not take effect.
@@ -52,14 +48,9 @@ private:
                   wire::JoinReply& reply);
     std::optional<std::string> find_difference_in(const GroupSpec& theirs) const;
     bool all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const;
-    void update_record(const MemberRecord& member, bool repeats_token);
+    void update_record(const MemberRecord& member);
     void keep_seats();
-    bool may_seat_all() const;
     std::uint32_t max_seats(const std::function<bool(MemberId)>& is_alive);
-    void propose_level(std::uint16_t level);
-    void raise_level();
-    bool requires_level_7() const;
-    void adopt_level_7();
     MemberId stopping_voter() const;
 
     struct Newcomer {
@@ -76,11 +67,6 @@ private:
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
     Propose propose_;
-    Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
-    raft::Term adopted_in_ = 0;  ///< The last term in which this member proposed level 7, or 0.
-    /// True if the roster has had a member without support for start tokens since this member last
-    /// repeated them.
-    bool tokens_were_dropped_ = false;
     std::map<MemberId, Newcomer> newcomers_;
     /// For each member being evicted, the earliest time to propose its Leave again.
     std::map<MemberId, Nanos> evicting_;

@@ -41,7 +41,7 @@ void AgeTracker::recovered(const std::optional<io::Age>& stored) {
     const MemberRecord* own = group_.find(context_.self);
     // The age of a recovery begins with its first start, even if this process ends at once.
     if (own != nullptr && own->run == 0) return store_age();
-    // A version before 0.4.0 has stored no age. The epoch is normally the founding's date.
+    // The directory holds no age. The epoch is normally the founding's date.
     const auto today = std::chrono::duration_cast<std::chrono::seconds>(context_.clock.realtime());
     const std::chrono::seconds founded(static_cast<std::int64_t>(group_.machine->founding().epoch));
     founded_at_ -= plausible(std::max(today, founded) - founded);

@@ -8,9 +8,6 @@ bool continues_history(const wire::HelloReply& leader, const io::Remains& remain
     if (!remains.incarnation) return true;
     if (leader.standing.incarnation != remains.incarnation) return false;
     const wire::Provenance& log = leader.provenance;
-    // A leader that runs an older Quorate version sends no information about its log. Assume that
-    // its log extends the one in this member's data directory.
-    if (log.tokens.empty()) return true;
     const raft::TermHistory::Span& entry = remains.committed;
     return log.commit >= std::max(entry.first, remains.readable) &&
            (entry.term == 0 || !log.terms.conflicts_with({{entry}}, entry.first)) &&
@@ -53,7 +50,7 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
     if (!reply.standing.lease || asked_at < since_ + 2 * lease) return false;
     // Ignore a leader that has restarted, until the group has committed that restart (`admitted`).
     // Before then, the leader may still turn out to run on a copied data directory.
-    if (!reply.provenance.tokens.empty() && !reply.provenance.admitted) return false;
+    if (!reply.provenance.admitted) return false;
     if (!continues_history(reply, remains_)) {
         context_.set_join_problem(
             "the data directory is unusable, but may hold writes that the leader lacks. To discard "

@@ -71,24 +71,6 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.is_dead() && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// Returns whether a peer that lacks protocol level 6 (level_of_fleets) was heard recently. If so,
-/// the caller must not raise the group to that level, because the peer could then no longer join.
-inline bool hears_older_peer(const Context& context, const Peers& peers) {
-    const Nanos since =
-        context.now() - fresh_for(context, peers) - 2 * context.timing().peer_timeout;
-    return std::ranges::any_of(peers.all(), [since](const auto& each) {
-        return each.second.intro.level < consensus::level_of_fleets && !each.second.is_dead() &&
-               each.second.heard_at > since;
-    });
-}
-
-/// Returns the newest protocol level that the member `id` supports, or 0 if that is unknown.
-inline std::uint16_t newest_level_of(const Context& context, const Peers& peers, MemberId id) {
-    if (id == context.self) return context.options.level;
-    const Peer* peer = peers.find(id);
-    return peer != nullptr ? peer->newest_level : 0;
-}
-
 /// Returns whether the member `id` is known to have MemberOptions::tie_breaker.
 inline bool is_tie_breaker(const Context& context, const Peers& peers, MemberId id) {
     if (id == context.self) return context.options.member.tie_breaker;

@@ -252,8 +252,7 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
     }
     own_->answered.insert(from.sender);
     own_->highest_epoch = consensus::covering_epoch(own_->highest_epoch, answer.highest_epoch);
-    if (answer.wall_seconds != 0)
-        own_->wall_clocks[from.sender] = std::chrono::seconds(answer.wall_seconds);
+    own_->wall_clocks[from.sender] = std::chrono::seconds(answer.wall_seconds);
     // After accepting, the sender supports no other founding for election_min. So count the
     // acceptance only until election_min, less clock drift, has passed since the proposal was sent.
     if (answer.accepted && context_.time.elapsed - own_->sent < age_limit()) {
@@ -291,19 +290,6 @@ void Founding::on_turn() {
     }
 }
 
-/// Marks the tie-breakers among `founders`, which makes the group start at protocol level 7. Marks
-/// none if a founder lacks that level.
-void Founding::mark_tie_breakers(std::vector<MemberRecord>& founders) const {
-    const auto supports_level = [this](const MemberRecord& founder) {
-        return newest_level_of(context_, peers_, founder.id) >= consensus::level_of_pairs;
-    };
-    if (!std::ranges::all_of(founders, supports_level)) return;
-    for (MemberRecord& founder : founders) {
-        if (is_tie_breaker(context_, peers_, founder.id))
-            founder.properties = {consensus::tie_breaker_property()};
-    }
-}
-
 void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     wire::FoundingDone done;
     done.by_all = by_all;
@@ -311,14 +297,13 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     done.founding.epoch = consensus::epoch_after(
         own_->highest_epoch, median_time(context_.clock.realtime(), own_->wall_clocks));
     done.founding.spec = accepted_spec_;
-    mark_tie_breakers(roster);
+    for (MemberRecord& founder : roster) {
+        if (is_tie_breaker(context_, peers_, founder.id))
+            founder.properties = {consensus::tie_breaker_property()};
+    }
     done.founding.roster = std::move(roster);
-    const std::uint16_t level =
-        std::ranges::min_element(done.founding.roster, {}, &MemberRecord::level)->level;
-    if (level >= consensus::level_of_retiming) done.founding.retimings = context_.retimed.count;
-
-    done.founding.all_vote = context_.all_vote && level >= consensus::level_of_fleets &&
-                             !hears_older_peer(context_, peers_);
+    done.founding.retimings = context_.retimed.count;
+    done.founding.all_vote = context_.all_vote;
     const std::vector<MemberRecord>& founders = done.founding.roster;
     context_.log_info("founded incarnation " + own_->id.hex().substr(0, 8) + " with " +
                       std::to_string(founders.size()) + " members, epoch " +
@@ -381,8 +366,7 @@ void Founding::founded(const wire::FoundingDone& done) {
     // id, and has entered no other incarnation since.
     //
     // The spec must also be the accepted one, because all founders must build the same initial
-    // snapshot. The specs can differ if the sender runs Quorate 0.2.0. That version resends
-    // FoundingDone with the group's current spec instead of the original spec.
+    // snapshot.
     if (group_.raft || context_.life.is_leaving() ||
         !hold_off_.has_accepted(founding.incarnation) || !named ||
         founding.spec != accepted_spec_) {

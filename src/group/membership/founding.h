@@ -96,7 +96,6 @@ private:
     bool is_running(const DataHolder& holder) const;
     void propose(const std::vector<MemberId>& invited);
     std::vector<MemberRecord> choose_roster(bool by_all);
-    void mark_tie_breakers(std::vector<MemberRecord>& founders) const;
     void found(std::vector<MemberRecord> roster, bool by_all);
     /// Enters the incarnation. `inheritance` is the initial registry, or null for an empty
     /// registry.

@@ -11,17 +11,8 @@ namespace quorate::group {
 namespace {
 using Refusal = wire::JoinReply::Refusal;
 
-/// Returns the kind of a refusal. That of an older leader is derived from its text.
-Refusal refusal_of(const wire::JoinReply& reply) {
-    if (reply.refusal != Refusal::unstated) return reply.refusal;
-    if (reply.reason.starts_with(group_full)) return Refusal::group_full;
-    if (reply.reason.find(witness_limit) != std::string::npos) return Refusal::witnesses;
-    if (reply.reason.find(other_specification) == std::string::npos) return Refusal::other;
-    return reply.reason.find("Timing::") != std::string::npos ? Refusal::timing : Refusal::spec;
-}
-
 std::string reason_with_advice(const wire::JoinReply& reply) {
-    const Refusal refusal = refusal_of(reply);
+    const Refusal refusal = reply.refusal;
     const bool differs = refusal == Refusal::spec || refusal == Refusal::timing;
     return differs ? reply.reason + ". Start this member with the group's value" : reply.reason;
 }
@@ -75,8 +66,6 @@ const Peer* Joining::find_best() const {
     };
     const Peer* best = nullptr;
     for (const auto& [id, peer] : peers_.all()) {
-        // An older leader would overlook GroupSpec::pair, and admit this member to another group.
-        if (context_.options.spec.pair && peer.newest_level < consensus::level_of_pairs) continue;
         if (decides(peer) && (best == nullptr || is_better(peer, *best))) best = &peer;
     }
     return best;
@@ -177,7 +166,7 @@ void Joining::note_size(const wire::HelloReply& reply, bool same_but_size) {
 
 /// Returns whether to retry after the leader has refused the join.
 bool Joining::waits_after(const wire::JoinReply& reply) {
-    const Refusal refusal = refusal_of(reply);
+    const Refusal refusal = reply.refusal;
     // If the group has changed its timeouts at run time, this member's values may just be outdated.
     // The next HelloReply supplies the current ones.
     if (refusal == Refusal::timing && context_.retimed.ever) return true;

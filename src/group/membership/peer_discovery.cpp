@@ -151,7 +151,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     if (!group_.raft && !joining_.is_under_way() && knows_durability)
         context_.adopt_durability(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
-    const GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.self, reply.standing);
+    const GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.standing);
     const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
     if (reply.standing.quorum) joining_.note_size(reply, same_but_size);

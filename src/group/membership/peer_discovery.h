@@ -52,10 +52,12 @@ public:
     Nanos next_deadline() const;
     HelloScheduler& hellos() { return hellos_; }
     ApplicationFilter& applications() { return applications_; }
+    bool had_company() const { return had_company_; }
 
     /// Returns when the Hello that `reply` answers was sent, or long_ago if the nonce is unknown.
     Nanos asked_at(const wire::HelloReply& reply);
-    /// Replies to a Hello from a member whose data directory seems to be a copy.
+    /// Replies to a Hello without recording its sender, which is an older process, or a member
+    /// whose data directory seems to be a copy.
     void object(const wire::Header& from, const wire::Hello& hello, wire::Objection objection);
     void greeted(const wire::Header& from, const wire::Hello& hello);
     /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.

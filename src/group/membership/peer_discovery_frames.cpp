@@ -67,8 +67,8 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
     standing.keys_digest = transport_.keys_digest();
-    if (context_.options.level > consensus::newest_roster_level)
-        standing.newest_level = context_.options.level;
+    standing.newest_level = context_.options.level;
+    standing.level = group_.machine ? group_.machine->level() : std::uint16_t{0};
     standing.tie_breaker = context_.options.member.tie_breaker;
     standing.uptime_ms = 0;
     if (!context_.life.was_in_incarnation() && started_at_ != base::never) {
@@ -114,8 +114,7 @@ wire::Hello PeerDiscovery::make_hello() {
 wire::Hello PeerDiscovery::hello_for(const HelloTarget& target) {
     wire::Hello hello = make_hello();
     // A rival may end before it replies, so the Hello itself must let it rank the incarnations.
-    if (group_.raft && context_.has_seniority() && !group_.has(target.owner))
-        hello.standing.seniority = seniority_for_({});
+    if (group_.raft && !group_.has(target.owner)) hello.standing.seniority = seniority_for_({});
     const bool is_repeated =
         target.answered || !target.hellos.empty() || hellos_.is_backing_off(target);
     hello.contacts = contacts_for(is_repeated ? target.owner : MemberId{});
@@ -182,7 +181,7 @@ wire::HelloReply PeerDiscovery::reply_to(const wire::Hello& hello) {
     write_standing(reply.standing);
     reply.standing.empty = watch_.is_empty();
     reply.provenance = {context_.lineage.tokens, context_.life.is_admitted()};
-    if (context_.has_seniority() && !context_.is_leaderless())
+    if (!context_.is_leaderless())
         reply.standing.seniority = seniority_for_(hello.standing.incarnation);
     if (hello.standing.only_joins && reply.standing.lease) {
         add_history(*group_.raft, reply.provenance);
@@ -199,6 +198,8 @@ void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
     if (peers_.find_target(endpoint) == nullptr) peers_.add_target(endpoint, context_.now());
     wire::HelloReply reply = reply_to(hello);
     reply.provenance.objection = objection;
+    // An older process must not abandon its incarnation in order to found with this member.
+    reply.standing.only_joins |= hello.standing.newest_level < context_.options.level;
     if (group_.raft) add_history(*group_.raft, reply.provenance);
     sender_.send(from.sender, endpoint, std::move(reply));
 }

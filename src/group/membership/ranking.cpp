@@ -10,10 +10,6 @@ namespace {
 
 using wire::Ground;
 
-bool has_older_members(const wire::Standing& side) {
-    return !side.seniority || side.seniority->versions == wire::Versions::mixed;
-}
-
 bool is_group_of_one(const wire::Standing& side) {
     return side.seniority->size == 1 && !side.seniority->grows;
 }
@@ -22,8 +18,8 @@ bool is_group_of_one(const wire::Standing& side) {
 Ranking rank_earlier(const wire::Standing& earlier, const wire::Standing& later) {
     // An incarnation that has committed nothing only seems to have data: its first requests.
     const bool only_later_has_data = earlier.empty && !later.empty && later.token_epoch != 0;
-    if (has_older_members(earlier) || has_older_members(later)) {
-        // Members of 0.3.0 act on these rules without waiting for a verdict.
+    if (!earlier.seniority || !later.seniority) {
+        // A Hello to a former fellow member has no Seniority. No verdict rests on this estimate.
         if (later.recovered) return {false, Ground::recovery};
         return only_later_has_data ? Ranking{false, Ground::data} : Ranking{true, Ground::date};
     }
@@ -73,7 +69,7 @@ std::string_view describe(Ground ground) {
         case Ground::date:
             break;
     }
-    return "the survivor's founding date is earlier, and a member is older than version 0.4.0";
+    return "the survivor's founding date is earlier";
 }
 
 }  // namespace quorate::group

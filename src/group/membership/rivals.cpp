@@ -1,4 +1,7 @@
 #include "group/membership/rivals.h"
+
+#include <algorithm>
+
 #include "consensus/epochs.h"
 #include "group/membership/discovery_rules.h"
 #include "raft/quorum.h"
@@ -20,13 +23,13 @@ Nanos verdict_validity(const Timing& timing) {
     return std::max<Nanos>(timing.election_min, std::chrono::milliseconds(250));
 }
 
-std::string name_and_endpoint(const Peer& peer) {
-    return peer.intro.name + " at " + peer.address.endpoint;
+std::string name_and_endpoint(const wire::Introduction& peer) {
+    return peer.name + " at " + peer.endpoint;
 }
 
 std::string incarnation_of(const Peer& rival) {
     return "another incarnation (" + rival.standing.incarnation.hex().substr(0, 8) + ", with " +
-           name_and_endpoint(rival) + ")";
+           name_and_endpoint(rival.intro) + ")";
 }
 
 Defeat outranked_by(const Peer& rival, wire::Ground ground, bool is_final) {
@@ -69,12 +72,7 @@ bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
     // Entries beyond the commit index count as data if they may have committed without this member
     // knowing.
-    //
-    // The exception is a rival that runs an older Quorate version. A member never gives up its
-    // data for such a rival. Counting the entries would therefore strand this member without a
-    // quorum, while the other founders join the rival.
     const bool counts_uncommitted =
-        rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
     return counts_uncommitted ? !watch_.is_empty() : watch_.was_used(group_.raft->commit_index());
 }
@@ -100,9 +98,7 @@ void Rivals::report_split(IncarnationId rival) {
     context_.outbox.post(Split{group_.incarnation(), rival});
 }
 
-/// Reports `holder` as `other_leader` until it stops replying. Does nothing while another lease
-/// holder is reported.
-void Rivals::note_other_leader(MemberId id, const Peer& holder) {
+void Rivals::note_other_leader(MemberId id, const wire::Introduction& holder) {
     if (!other_leader_.empty() && id != other_leader_id_) return;
     if (other_leader_.empty() && group_.leader()) {
         context_.log_warning(name_and_endpoint(holder) +
@@ -125,7 +121,7 @@ wire::Seniority Rivals::own_seniority() const {
     return {.age = ages_.age(),
             .led_for = ages_.led_for(),
             .size = size,
-            .versions = roster_versions(),
+            .versions = has_queried_roster() ? wire::Versions::current : wire::Versions::unknown,
             .grows = group_.machine->growing() || sizes_.configured() > size};
 }
 
@@ -138,7 +134,7 @@ wire::Standing Rivals::own_standing() const {
     if (group_.raft->commit_index() > 0) ours.token_epoch = group_.epoch();
     ours.recovered = founding.is_recovery();
     ours.empty = watch_.is_empty();
-    if (context_.has_seniority()) ours.seniority = own_seniority();
+    ours.seniority = own_seniority();
     return ours;
 }
 
@@ -147,21 +143,14 @@ bool Rivals::has_replied_since(const MemberRecord& member, Nanos since) const {
     return peer != nullptr && peer->answered_at >= since;
 }
 
-wire::Versions Rivals::roster_versions() const {
-    if (!group_.leads() || contests_.empty()) return wire::Versions::unknown;
-    wire::Versions versions = wire::Versions::current;
-    for (const MemberRecord& member : group_.roster()) {
-        if (member.id == context_.self) continue;
-        if (!has_replied_since(member, queries_since_)) {
-            versions = wire::Versions::unknown;
-        } else if (!peers_.find(member.id)->standing.seniority) {
-            return wire::Versions::mixed;
-        }
-    }
-    return versions;
+bool Rivals::has_queried_roster() const {
+    return group_.leads() && !contests_.empty() &&
+           std::ranges::all_of(group_.roster(), [this](const MemberRecord& member) {
+               return member.id == context_.self || has_replied_since(member, queries_since_);
+           });
 }
 
-/// Sends a Hello to each roster member whose reply roster_versions() lacks.
+/// Sends a Hello to each roster member whose reply has_queried_roster() lacks.
 void Rivals::query_roster() {
     const Nanos since =
         std::max(queries_since_, context_.now() - verdict_validity(context_.timing()));
@@ -182,20 +171,15 @@ Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing)
     return contest;
 }
 
-/// Returns false if this member or the sender of `theirs` follows the rules of version 0.3.0.
-bool Rivals::uses_verdicts(const wire::Standing& theirs) const {
-    return theirs.seniority && context_.has_seniority();
-}
-
 bool Rivals::holds_lease() const {
     return group_.leads() && context_.time.elapsed < group_.raft->lease_until();
 }
 
-/// Returns whether this member holds the lease, knows its roster's versions, and has led for so
+/// Returns whether this member holds the lease, has queried its roster, and has led for so
 /// long that a former leader's verdict has no more effect.
 bool Rivals::may_decide(const Contest& contest) const {
     return holds_lease() && watch_.led_since() <= context_.now() - contest.pause &&
-           roster_versions() != wire::Versions::unknown;
+           has_queried_roster();
 }
 
 Verdict Rivals::own_verdict(IncarnationId rival) const {
@@ -221,14 +205,15 @@ wire::Seniority Rivals::seniority_for(IncarnationId receiver) {
     return seniority;
 }
 
-/// Decides the split, or follows the decision of `rival`. Both members must hold their leases, and
-/// report a Seniority. A decision stands for the rest of the term.
+/// Decides the split, or follows the decision of `rival`. Both members must hold their leases.
+/// A decision stands for the rest of the term.
 void Rivals::update_verdict(Contest& contest, const Peer& rival, Nanos asked_at) {
     const wire::Standing ours = own_standing();
     const wire::Seniority& theirs = *rival.standing.seniority;
     if (has_earlier_date(ours, rival.standing)) {
+        // Older members of a `mixed` rival ignore a verdict, so both sides could end.
         if (contest.term == group_.term() || !may_decide(contest) ||
-            theirs.versions == wire::Versions::unknown)
+            theirs.versions != wire::Versions::current)
             return;
         const Ranking ranking = rank(ours, rival.standing);
         contest.verdict = ranking.prevails ? Verdict::stays : Verdict::concedes;
@@ -266,9 +251,9 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
     if (is_holder) peers_.request_within(peer.address.endpoint, query_interval);
     const bool has_room =
         contests_.contains(theirs.incarnation) || contests_.size() < context_.options.member.peers;
-    if (peer.same_but_size && has_room) {
+    if (peer.same_but_size && has_room && theirs.seniority) {
         Contest& contest = contest_with(theirs.incarnation, timing);
-        if (group_.leads() && context_.has_seniority()) query_roster();
+        if (group_.leads()) query_roster();
         std::optional<Defeat> defeat;
         if (theirs.recovered && from.run > 0) defeat = meet_recovery(peer, contest);
         if (!defeat && is_holder) defeat = meet_lease_holder(peer, contest, asked_at);
@@ -280,22 +265,19 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
         }
         note_epoch(from, theirs);
     }
-    if (is_holder) note_other_leader(from.sender, peer);
+    if (is_holder) note_other_leader(from.sender, peer.intro);
     return std::nullopt;
 }
 
-/// Handles a member of a recovery that can state no verdict, because one of the two members runs
-/// version 0.3.0, or the recovery has no quorum. A recovery is the operator's decision, so it ends
-/// the incarnations that it outranks even then.
+/// Handles a member of a recovery that can state no verdict, because it has no quorum. A recovery
+/// is the operator's decision, so it ends the incarnations that it outranks even then.
 std::optional<Defeat> Rivals::meet_recovery(const Peer& rival, const Contest& contest) const {
     const wire::Standing& theirs = rival.standing;
-    const bool by_verdict = uses_verdicts(theirs);
-    if ((by_verdict && theirs.quorum) || theirs.epoch <= group_.machine->founding().epoch ||
+    if (theirs.quorum || theirs.epoch <= group_.machine->founding().epoch ||
         !has_stored_data(rival))
         return std::nullopt;
     const Ranking ranking = rank(theirs, own_standing());
     if (!ranking.prevails || ranking.ground != wire::Ground::recovery) return std::nullopt;
-    if (!by_verdict) return outranked_by(rival, ranking.ground, true);
     // The rest of the recovery may have lost an earlier split, so this defeat is not final. A
     // follower may not know how long its incarnation has been led, and leaves the decision to its
     // leader.
@@ -309,35 +291,25 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
                                                 Nanos asked_at) {
     const wire::Standing& theirs = rival.standing;
     const Timing& timing = context_.timing();
-    const bool by_verdict = uses_verdicts(theirs);
     const bool is_recent = context_.now() < asked_at + verdict_validity(timing);
-    const bool is_ended = by_verdict && is_recent && theirs.seniority->verdict == Verdict::stays;
+    const bool is_ended = is_recent && theirs.seniority->verdict == Verdict::stays;
     const Ranking ranking = rank(theirs, own_standing());
     const bool split = watch_.has_quorum() && (holds_lease() || is_ended ||
                                                (ranking.prevails && has_coexisted_with(theirs)));
     if (split) report_split(theirs.incarnation);
     if (is_ended) return outranked_by(rival, theirs.seniority->ground, true);
-    // Never give up data for a rival below level 6. It does not report whether `quorate recover`
-    // created it, and never stops because of a split, so both incarnations may keep running.
-    if (rival.intro.level < consensus::level_of_fleets && has_stored_data(rival))
-        return std::nullopt;
-
-    if (by_verdict) {
-        if (holds_lease()) update_verdict(contest, rival, asked_at);
-        // A verdict is valid only briefly.
-        peers_.request_within(rival.address.endpoint, timing.heartbeat);
-        // A member that starts beside a prevailing rival must not help to elect a second leader.
-        if (ranking.prevails && context_.run > 0 && !context_.life.is_admitted() &&
-            !group_.leader())
-            group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
-    }
+    if (holds_lease()) update_verdict(contest, rival, asked_at);
+    // A verdict is valid only briefly.
+    peers_.request_within(rival.address.endpoint, timing.heartbeat);
+    // A member that starts beside a prevailing rival must not help to elect a second leader.
+    if (ranking.prevails && context_.run > 0 && !context_.life.is_admitted() && !group_.leader())
+        group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
     const bool is_outranked =
-        by_verdict ? theirs.seniority->versions != wire::Versions::unknown &&
-                         lacks_leader_for(verdict_validity(timing) + timing.peer_timeout, contest)
-                   : split;
+        theirs.seniority->versions != wire::Versions::unknown &&
+        lacks_leader_for(verdict_validity(timing) + timing.peer_timeout, contest);
     // A member that has been cut off from its leader cannot know whether the others kept a quorum.
     const bool is_certain =
-        !by_verdict || ranking.ground != wire::Ground::recovery || !context_.life.is_admitted();
+        ranking.ground != wire::Ground::recovery || !context_.life.is_admitted();
     if (ranking.prevails && is_outranked) return outranked_by(rival, ranking.ground, is_certain);
     if (!yields_for_lack_of_leader(rival, contest, ranking)) return std::nullopt;
     return Defeat{incarnation_of(rival) + " has a leader and a quorum, and this member has none",
@@ -387,7 +359,7 @@ void Rivals::note_epoch(const wire::Header& from, wire::Standing theirs) {
     // lease.
     if (has_won) {
         awaits_verdict_until_ = base::long_ago;
-    } else if (theirs.lease && uses_verdicts(theirs)) {
+    } else if (theirs.lease && theirs.seniority) {
         awaits_verdict_until_ = context_.now() + verdict_validity(context_.timing());
     }
 }
@@ -395,8 +367,7 @@ void Rivals::note_epoch(const wire::Header& from, wire::Standing theirs) {
 /// Returns whether a rival's tokens are still higher, and this incarnation can raise its epoch.
 bool Rivals::must_raise_epoch() const {
     return rival_epoch_ >= group_.epoch() && group_.epoch() != consensus::max_epoch &&
-           context_.life.is_joined() && group_.leader() && !hears_older_peer(context_, peers_) &&
-           supports_level(group_, peers_, consensus::level_of_fleets);
+           context_.life.is_joined() && group_.leader();
 }
 
 std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {

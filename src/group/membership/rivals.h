@@ -79,6 +79,9 @@ public:
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
     std::optional<consensus::RaiseEpoch> raise_epoch();
+    /// Reports `holder` as `other_leader` until it stops replying. Does nothing while another lease
+    /// holder is reported.
+    void note_other_leader(MemberId id, const wire::Introduction& holder);
     /// Forgets the rivals that have fallen silent. Call it every heartbeat.
     void on_heartbeat();
 
@@ -104,10 +107,9 @@ private:
     Contest& contest_with(IncarnationId rival, const Timing& timing);
     wire::Standing own_standing() const;
     wire::Seniority own_seniority() const;
-    wire::Versions roster_versions() const;
+    bool has_queried_roster() const;
     bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
-    bool uses_verdicts(const wire::Standing& theirs) const;
     bool must_raise_epoch() const;
     bool holds_lease() const;
     bool may_decide(const Contest& contest) const;
@@ -121,7 +123,6 @@ private:
                                    Ranking ranking) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
-    void note_other_leader(MemberId id, const Peer& holder);
     void show_other_leader(std::string leader);
 
     Context& context_;
@@ -133,7 +134,7 @@ private:
     const WallClocks& wall_clocks_;
     std::map<IncarnationId, Contest> contests_;
     /// When the oldest of `contests_` began, or `never`. The leader needs a later reply from each
-    /// roster member, which shows that member's version and the ages that it knows.
+    /// roster member, which shows the ages that it knows.
     Nanos queries_since_ = base::never;
     std::set<IncarnationId> reported_splits_;
     /// A rival whose leader replied while this member also had a leader; empty if there is none. If

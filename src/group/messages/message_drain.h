@@ -1,8 +1,8 @@
 // Waits until the receivers have read this member's unreplicated messages. Otherwise a Leave entry
 // or a successor's heartbeat (hand_over_delay.h) could overtake them on another link.
 //
-// A Hello is queued behind the messages on each link, so its reply acknowledges them. Members of
-// every protocol level reply to a Hello. Used only by the loop's thread.
+// A Hello is queued behind the messages on each link, so its reply acknowledges them.
+// Used only by the loop's thread.
 #pragma once
 
 #include <functional>

@@ -243,8 +243,7 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     if (!acquainted && context_.life.is_joined() && order_.has_departed(from.sender)) {
         // The sender has already left, so drop these messages and report them as lost.
         // on_member_left() has not reported them yet: it reports losses only up to the message
-        // count in the sender's Leave entry, and these messages lie beyond that count. (Below
-        // protocol level 5, the entry has no count.)
+        // count in the sender's Leave entry, and these messages lie beyond that count.
         context_.drops.unknown_sender += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;

@@ -11,9 +11,6 @@ namespace quorate::group {
 
 namespace {
 
-/// Members below this level do not respond to MirrorRequest::query_term.
-constexpr std::uint16_t level_of_mirror_queries = 5;
-
 /// Returns how many blocks of `bytes` may be unacknowledged. The window lets a receiver be a few
 /// cycles late without missing the leader's last block, and limits the delay that blocks add to
 /// other frames on the link.
@@ -29,14 +26,8 @@ constexpr std::size_t backup_senders = 3;
 /// Returns whether this member should subscribe only to the leader's blocks, rather than to those
 /// of all voters. Followers in a large group do so, because the number of subscriptions would
 /// otherwise grow quadratically.
-///
-/// Returns false if any member is too old to respond to a query (MirrorRequest::query_term).
-/// Without a subscription, a query is the only way to learn that a member has a newer block.
 bool relies_on_leader(const Context& context, const GroupState& group) {
-    return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
-           std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
-               return member.level >= level_of_mirror_queries;
-           });
+    return !group.leads() && group.roster().size() > context.options.crowd / 2;
 }
 
 /// Returns whether this member is a follower in a group so large that it should avoid querying the
@@ -219,26 +210,22 @@ bool Mirrors::knows_newest(const OpenMirror& mirror) const {
 
 bool Mirrors::may_have_newer_block(const OpenMirror& mirror, const MemberRecord& member) const {
     return member.id != context_.self && member.role != Role::witness &&
-           member.level >= consensus::level_of_machines && !peers_.is_dead(member.id) &&
-           std::ranges::count(mirror.checked, member.id) == 0;
+           !peers_.is_dead(member.id) && std::ranges::count(mirror.checked, member.id) == 0;
 }
 
 bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) const {
     if (!may_have_newer_block(mirror, member)) return false;
     const bool is_voter = group_.raft->configuration().is_voter(member.id);
-    const bool responds = member.level >= level_of_mirror_queries;
+    if (!mirror.was_complete) return is_voter || group_.leads();
     const Timing& timing = context_.timing();
     const Nanos waited = context_.now() - mirror.checking_since;
-    if (!mirror.was_complete) {
-        return (is_voter || group_.leads()) && (responds || waited < timing.election_max);
-    }
     // Do not wait for a response from a former leader that has gone silent. It has probably failed,
     // and the application may need this mirror to be current in order to take over. This shortcut
     // applies only to a mirror that has been up to date before.
     const Peer* const peer = peers_.find(member.id);
     const bool has_failed = former_leaders_.contains(member.id) && peer != nullptr &&
                             peer->heard_at + timing.election_min / 2 < context_.now();
-    return is_voter && responds && !has_failed && waited < timing.election_min;
+    return is_voter && !has_failed && waited < timing.election_min;
 }
 
 void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
@@ -287,7 +274,7 @@ base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
 void Mirrors::request(const OpenMirror& mirror, MemberId to) {
     const MemberRecord* const member = group_.find(to);
     if (member == nullptr || to == context_.self || member->role == Role::witness ||
-        member->level < consensus::level_of_machines || peers_.is_dead(to)) {
+        peers_.is_dead(to)) {
         return;
     }
     const io::MirrorChannel& channel = *mirror.channel;

@@ -24,12 +24,6 @@ inline bool differ_in_size_alone(GroupSpec a, const GroupSpec& b) {
     return a == b;
 }
 
-// Release 0.3.0 lacks JoinReply::refusal. It writes and recognizes these fragments of
-// JoinReply::reason instead, so do not change them.
-inline constexpr std::string_view group_full = "group_full: ";
-inline constexpr std::string_view witness_limit = " witnesses, and its size of ";
-inline constexpr std::string_view other_specification = " has agreed on another specification: ";
-
 class ResizeTracker {
 public:
     ResizeTracker(Context& context, const GroupState& group) : context_(context), group_(group) {}

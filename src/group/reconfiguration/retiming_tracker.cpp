@@ -18,16 +18,14 @@ auto lateness_of(std::uint32_t retimings, const Timing& timing) {
                       timing.heartbeat);
 }
 
-bool both_follow_retiming(const Context& context, const wire::Introduction& peer,
-                          const wire::Standing& standing) {
-    return (context.retimed.ever || standing.retimings > 0) && !context.is_leaderless() &&
-           std::min(context.options.level, peer.level) >= consensus::level_of_retiming;
+bool follows_retiming(const Context& context, const wire::Standing& standing) {
+    return (context.retimed.ever || standing.retimings > 0) && !context.is_leaderless();
 }
 }  // namespace
 
-GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::Introduction& peer,
+GroupSpec spec_once_retimed(const Context& context, GroupSpec spec,
                             const wire::Standing& standing) {
-    if (both_follow_retiming(context, peer, standing)) spec.timing = context.timing();
+    if (follows_retiming(context, standing)) spec.timing = context.timing();
     return spec;
 }
 
@@ -136,10 +134,10 @@ std::optional<consensus::FinishRetime> RetimingTracker::finish() {
 }
 
 void RetimingTracker::consider(MemberId from, const wire::HelloReply& reply, bool is_joining) {
-    if (group_.raft || !both_follow_retiming(context_, reply.self, reply.standing)) return;
+    if (group_.raft || !follows_retiming(context_, reply.standing)) return;
     // Ignore `durable` if this member is an observer, because an observer without a data directory
     // may join both durable and volatile groups.
-    GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.self, reply.standing);
+    GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.standing);
     if (context_.options.member.role == Role::observer)
         theirs.durable = context_.options.spec.durable;
     if (!differ_in_size_alone(theirs, context_.options.spec)) return;

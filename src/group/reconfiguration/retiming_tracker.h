@@ -22,11 +22,9 @@
 namespace quorate::group {
 
 /// Adjusts the `spec` of `peer` for comparison with this member's. Two members converge on one
-/// timing if either knows of a run-time timing change, both support such changes, and the group is
-/// not leaderless. The result then has this member's timing, so that a difference does not count as
-/// a mismatch.
-GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::Introduction& peer,
-                            const wire::Standing& standing);
+/// timing if either knows of a run-time timing change, and the group is not leaderless. The result
+/// then has this member's timing, so that a difference does not count as a mismatch.
+GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::Standing& standing);
 /// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
 
@@ -65,8 +63,7 @@ public:
     /// Adopts the peer's timing if the peer is a leader that holds a lease, or if its timing is
     /// newer. While `is_joining`, a newer timing counts only if the peer has a quorum. Also extends
     /// the startup wait to the peer's election_min. Does nothing if neither member knows of a
-    /// timing change, if either does not support one, or if the specs differ in more than size and
-    /// timing.
+    /// timing change, or if the specs differ in more than size and timing.
     void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
 
 private:

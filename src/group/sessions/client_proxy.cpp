@@ -62,12 +62,11 @@ bool ClientProxy::is_served(const consensus::Turn& turn) const {
     return client != nullptr && client->link == turn.link;
 }
 
-/// If `change` is invalid or needs a higher protocol level than the group's, replaces it with a
-/// transaction that always fails, and keeps the real error for the client. The replacement uses up
-/// the request's sequence number, so the session's later requests can proceed. Checking against
-/// this member's copy of the level is safe, because the leader's is at least as high.
+/// If `change` is invalid, replaces it with a transaction that always fails, and keeps the real
+/// error for the client. The replacement uses up the request's sequence number, so the session's
+/// later requests can proceed.
 void ClientProxy::replace_if_refused(consensus::ChangeRegistry& change, RequestQueue& queue) const {
-    auto refusal = consensus::find_refusal_of(change, group_.machine->level());
+    auto refusal = consensus::find_refusal_of(change);
     if (!refusal) return;
     queue.refusals.emplace(change.client->number, std::move(*refusal));
     change.parts = {registry::impossible_part()};

@@ -50,7 +50,7 @@ MissingMembers::Known& MissingMembers::remember(const std::string& name,
 void MissingMembers::compare(MemberId id, const wire::Introduction& peer,
                              const wire::Standing& standing, const GroupSpec& spec) {
     if (peer.role == Role::observer || context_.is_leaderless()) return;
-    GroupSpec theirs = spec_once_retimed(context_, spec, peer, standing);
+    GroupSpec theirs = spec_once_retimed(context_, spec, standing);
     const GroupSpec ours = required_spec();
     // An observer adopts these two.
     if (context_.options.adopts_size && !group_.machine) theirs.size = ours.size;

@@ -15,7 +15,7 @@ std::string path_change_message(const PathStatus& path) {
     const std::string subject = "the path to " + path.name + " at " + path.endpoint;
     if (path.state != PathState::tcp_only)
         return subject + " is " + std::string(to_string(path.state));
-    return subject + " carries only TCP: UDP is blocked, a UDP port is taken, or the peer is older";
+    return subject + " carries only TCP: UDP is blocked, or a UDP port is taken";
 }
 
 /// Returns whether the state of `path` indicates a fault of the network. If all paths to a peer are

@@ -27,9 +27,7 @@ public:
 
     /// Returns the group time at the raw clock reading `raw`. If the estimate has moved backwards
     /// by at most `longest_standstill`, repeats the previous result, so that the clock pauses until
-    /// the estimate catches up. After a larger backward step, returns the new, lower time. Such a
-    /// step can occur when a leader running Quorate 0.1.0 does not know the group time and restarts
-    /// the clock.
+    /// the estimate catches up. After a larger backward step, returns the new, lower time.
     base::Nanos read(base::Nanos raw) const {
         const std::int64_t now = newest_.load().read(raw).count();
         std::int64_t latest = shown_.load(std::memory_order_relaxed);

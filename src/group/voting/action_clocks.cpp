@@ -155,12 +155,11 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
 ///
 /// The group clock is chosen instead if the action was requested with a delay (rather than for an
 /// absolute time), and only the group clock is accurate enough for the action's tolerance.
-consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
-                                                  bool may_be_relative) const {
+consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request) const {
     const MemberOptions& member = context_.options.member;
     const Nanos margin = request.margin > Nanos{0} ? request.margin : context_.timing().heartbeat;
     consensus::ActionTerms terms{request.at, request.tolerance, margin, member.clock};
-    if (!may_be_relative || !request.based_on || !wall_clocks_.are_used()) return terms;
+    if (!request.is_relative || !request.based_on || !wall_clocks_.are_used()) return terms;
 
     const Moment now = context_.clock.now();
     const Nanos left =
@@ -179,9 +178,8 @@ consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& reque
     return good_enough_for(moved) ? moved : terms;
 }
 
-Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request,
-                                                       bool may_be_relative) const {
-    consensus::ActionTerms terms = choose_clock(request, may_be_relative);
+Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request) const {
+    consensus::ActionTerms terms = choose_clock(request);
     if (!good_enough_for(terms)) {
         return Error{ErrorCode::clock_unsynchronised, explain_unsuitable_clock(terms)};
     }
@@ -232,9 +230,6 @@ void ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
-        // `strayed` is the group clock's accumulated error at the time of the request. A requester
-        // that runs Quorate 0.1.0 leaves it at 0, so fill in the leader's current value.
-        if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
         return;
     }
     auto& cancel = std::get<consensus::CancelAction>(command);

@@ -62,11 +62,9 @@ public:
     /// Returns stamp() for the action's clock. If the action uses the group clock, the interval is
     /// widened by the error that has accumulated since the action was requested.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
-    /// Returns the action's parameters to propose for the component's `request`. Set
-    /// `may_be_relative` only if all members understand ActionTerms::is_relative. Errors:
+    /// Returns the action's parameters to propose for the component's `request`. Errors:
     /// clock_unsynchronised, too_late.
-    Result<consensus::ActionTerms> terms_for(const io::RequestAction& request,
-                                             bool may_be_relative) const;
+    Result<consensus::ActionTerms> terms_for(const io::RequestAction& request) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
     /// Returns true if the leader must postpone `command` until it has checked its wall clock
@@ -78,8 +76,7 @@ public:
     void put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 
 private:
-    consensus::ActionTerms choose_clock(const io::RequestAction& request,
-                                        bool may_be_relative) const;
+    consensus::ActionTerms choose_clock(const io::RequestAction& request) const;
     std::optional<Nanos> error_of(ActionClock clock) const;
     std::optional<Nanos> error_for(const consensus::ActionTerms& terms) const;
 

@@ -14,7 +14,7 @@ namespace quorate::group {
 /// Returns true if the action was missed, performed or about to be performed before a restart.
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
-    // Quorate 0.1.0 stored no list of settled actions, only the time of the last performed action
+    // The directory holds no list of settled actions, only the time of the last performed action
     // (`acted_before_`). Assume that every action scheduled up to that time is settled.
     //
     // The group clock is an exception. It may have restarted at zero, so an action scheduled long
@@ -34,10 +34,6 @@ bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
            (covers_earlier || acted_before_ <= terms.at + terms.tolerance);
-}
-
-void ArmedActions::agreed(const consensus::Action& action, const consensus::StateMachine& machine) {
-    arm(request_clocks_.as_requested(action, machine));
 }
 
 /// Returns true if the action's time has passed by this member's wall clock, but that clock cannot
@@ -285,7 +281,6 @@ void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
 
 void ArmedActions::follow(const GroupClock& clock) {
     if (!clock.known().has_begun()) return;
-    request_clocks_.follow(clock.known(), context_.time);
     std::vector<consensus::Action> known;
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
@@ -315,7 +310,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         for (const auto& [id, action] : machine.actions()) opened_before_start_.insert(id);
     }
     for (const auto& [id, action] : machine.actions()) {
-        if (!known.contains(id)) agreed(action, machine);
+        if (!known.contains(id)) arm(action);
     }
     std::erase_if(agreed_in_absence_,
                   [&](const auto& each) { return !machine.actions().contains(each.first); });

@@ -24,7 +24,6 @@
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/recent_polls.h"
-#include "group/voting/request_clocks.h"
 #include "group/voting/settled_actions.h"
 #include "io/alarm.h"
 #include "io/mailbox.h"
@@ -55,12 +54,8 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time. Reports the pending actions in which this member had no vote.
     void on_heartbeat();
-    /// Arms an action that the group has agreed on. Unlike arm(), it first repairs
-    /// ActionTerms::strayed, which a leader of version 0.1.0 overwrites (see request_clocks.h).
-    void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
-    void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
+    void opened(const consensus::Poll& poll) {
         if (poll.action) clocks_.wall().note_action(context_.now());
-        request_clocks_.opened(poll, machine, context_.time);
     }
     void woke(const io::ActionWoke& woke);
     /// Records the outcome of each due action that the component has dispatched by now, or can no
@@ -158,7 +153,6 @@ private:
     io::DueActions* const due_actions_;
     Nanos acted_before_ = base::long_ago;
     std::optional<std::vector<PollId>> settled_before_;
-    RequestClocks request_clocks_;
     SettledActions settled_{context_};
     Nanos next_check_ = base::never;
     Nanos recovered_at_ = base::long_ago;

@@ -34,8 +34,7 @@ std::size_t for_each_counted_clock(const GroupState& group, const Visit& visit) 
     if (configuration.seats >= min_clocks) return voters;
     const auto sends_samples = [&](MemberId id) {
         const MemberRecord* record = group.find(id);
-        return record != nullptr && record->role != Role::observer &&
-               record->level >= consensus::level_of_fleets;
+        return record != nullptr && record->role != Role::observer;
     };
     const auto learners =
         static_cast<std::size_t>(std::ranges::count_if(configuration.learners, sends_samples));
@@ -53,17 +52,8 @@ void WallClockMonitor::on_raft_step() {
     if (std::exchange(leader_, leader) == leader) return;
     led_since_ = context_.now();
     reports_.clear();
-    const auto measures = [this](MemberId id) {
-        const MemberRecord* record = group_.find(id);
-        return record == nullptr || record->level >= consensus::level_of_fleets;
-    };
-    const bool is_older =
-        leader.first &&
-        !(measures(leader.first) && raft::is_quorum(group_.raft->configuration(), measures));
-    if (is_older) forget_median();
-    wall_clocks_.pending_until = !leader.first ? base::never
-                                 : is_older    ? base::long_ago
-                                            : led_since_ + 2 * report_lifetime(context_.timing());
+    wall_clocks_.pending_until =
+        leader.first ? led_since_ + 2 * report_lifetime(context_.timing()) : base::never;
     update_median();
 }
 
@@ -89,14 +79,6 @@ bool WallClockMonitor::trusts_own_clock() {
 /// is, so it must not let that time move away from its clock.
 Nanos WallClockMonitor::own_bound() const {
     return context_.options.member.clock_error.value_or(kernel_bound_);
-}
-
-/// Discards the stored median of the voters' wall clocks. Call this when the median cannot be
-/// refreshed, because the leader or too many voters run a version that does not measure wall
-/// clocks. A stale median would be harmful: after a correction of all wall clocks, it would make
-/// this member's correct clock appear faulty.
-void WallClockMonitor::forget_median() {
-    mailbox_.publish_majority_time(wall_clocks_.majority_time = {});
 }
 
 std::optional<wire::WallSample> WallClockMonitor::sample() {

@@ -58,7 +58,6 @@ private:
     bool trusts_own_clock();
     Nanos own_bound() const;
     void store(MemberId id, const wire::WallSample& sample);
-    void forget_median();
     bool collect_samples();
     bool would_split_action(const base::ClockMedian& known, const base::ClockMedian& median) const;
     std::optional<base::ClockMedian> known_median() const;

@@ -79,13 +79,6 @@ void judge_subnet(const std::string& endpoint, std::vector<Finding>& findings) {
          "Give each network its own subnet, or bond the interfaces."});
 }
 
-/// Returns whether the responding member runs a Quorate version without UDP support. Such a member
-/// reports no network paths, whereas newer versions report one to each live peer.
-bool predates_datagrams(const wire::Inspection& response) {
-    const auto& members = std::get<GroupStatus>(response.answer).members;
-    return response.paths.empty() && std::ranges::count(members, true, &MemberInfo::alive) > 1;
-}
-
 }  // namespace
 
 void judge_further_networks(const MemberOptions& member, const BeaconCheck& beacon_check,
@@ -121,11 +114,11 @@ void judge_udp(const UdpCheck& udp, const TcpChecks& checks, std::vector<Finding
         if (check.is_connected_doctor())
             (udp.has_heard(check.peer.endpoint) ? heard : silent).push_back(check.peer.endpoint);
     }
-    add_listing({"udp", Verdict::warning, port + " seems blocked: no datagram arrived from ",
-                 cost_of_tcp_only,
-                 std::string(udp_firewall_advice) +
-                     " A doctor sends none if it is older or its own UDP port is taken."},
-                silent, findings);
+    add_listing(
+        {"udp", Verdict::warning, port + " seems blocked: no datagram arrived from ",
+         cost_of_tcp_only,
+         std::string(udp_firewall_advice) + " A doctor sends none if its own UDP port is taken."},
+        silent, findings);
     add_listing({"udp", Verdict::ok, port + " receives datagrams from ", "", ""}, heard, findings);
     if (!heard.empty() || !silent.empty()) return;
     findings.push_back(
@@ -135,14 +128,12 @@ void judge_udp(const UdpCheck& udp, const TcpChecks& checks, std::vector<Finding
 }
 
 void judge_member_paths(const TcpChecks& checks, std::vector<Finding>& findings) {
-    std::vector<std::string> older;
     std::vector<std::string> without_socket;
     std::map<MemberId, bool> has_datagrams;
     for (const auto& [id, member] : checks.statuses()) {
-        if (predates_datagrams(member)) older.push_back(member.name);
         if (!member.datagram_problem.empty())
             without_socket.push_back(member.name + " (" + member.datagram_problem + ")");
-        has_datagrams[id] = !predates_datagrams(member) && member.datagram_problem.empty();
+        has_datagrams[id] = member.datagram_problem.empty();
     }
     std::map<PathState, std::vector<std::string>> paths;
     std::vector<std::string> blocked;
@@ -170,9 +161,7 @@ void judge_member_paths(const TcpChecks& checks, std::vector<Finding>& findings)
                 paths[PathState::down], findings);
     warn("UDP is blocked ", blocked, udp_firewall_advice);
     warn("these members have no UDP socket: ", without_socket, udp_port_advice);
-    warn("these members run an older version without UDP: ", older, "Upgrade them.");
-    warn("UDP is blocked, the peer's UDP port is taken, or the peer is older, ",
-         paths[PathState::tcp_only],
+    warn("UDP is blocked, or the peer's UDP port is taken, ", paths[PathState::tcp_only],
          "To identify the cause, list that peer as a seed (MemberOptions::seeds).");
     add_listing({"paths", Verdict::ok, "datagrams pass ", "", ""}, paths[PathState::up], findings);
 }

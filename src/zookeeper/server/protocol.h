@@ -104,7 +104,7 @@ inline Code code_of(ErrorCode code) {
             return Code::ephemeral_parent;
         case ErrorCode::session_lost:
             return Code::session_over;
-        case ErrorCode::refused:  // the group has older members that lack the operation
+        case ErrorCode::refused:  // the group's protocol level lacks the operation
             return Code::unknown_operation;
         default:
             return Code::bad_arguments;

@@ -102,7 +102,7 @@ TEST_F(AnotherToken, AtASeedIsARefusal) {
 
 TEST_F(AnotherToken, OfSomebodyOnTheSameNetworkIsNone) {
     const std::string elsewhere = "tcp://10.0.0.9:5601";
-    wire::Hello hello{{"relay 9", elsewhere, Role::member}, {}, spec, 1, {}};
+    wire::Hello hello{{"relay 9", elsewhere, Role::member}, outside(), spec, 1, {}};
     turn({frame(other, key_of(2), hello)});
     refuse(elsewhere, 20s);
     EXPECT_FALSE(loop.finished());

@@ -158,8 +158,14 @@ protected:
         wire::Frame frame{{group_name, {}, sender, receiver}, std::move(body)};
         return {wire::encode(frame), 1, key};
     }
+    /// Returns the standing of a process of this release that is in no incarnation.
+    static wire::Standing outside() {
+        wire::Standing standing;
+        standing.newest_level = consensus::newest_level;
+        return standing;
+    }
     wire::Hello hello(std::uint64_t nonce) const {
-        return {{"relay 2", seed, Role::member}, {}, spec, nonce, {}};
+        return {{"relay 2", seed, Role::member}, outside(), spec, nonce, {}};
     }
     template <class Body>
     std::size_t count_sent() const {

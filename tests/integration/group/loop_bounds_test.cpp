@@ -93,8 +93,8 @@ protected:
         std::vector<io::TransportEvent> hellos;
         for (std::size_t i = first; i < end; ++i) {
             at[endpoint_of(i)] = i;
-            hellos.push_back(
-                frame(id_of(i), key_of(2), wire::Hello{introduction_of(i), {}, spec, i, {}}));
+            hellos.push_back(frame(id_of(i), key_of(2),
+                                   wire::Hello{introduction_of(i), outside(), spec, i, {}}));
         }
         network.sent.clear();
         turn(hellos);
@@ -104,10 +104,10 @@ protected:
             const auto* hello = std::get_if<wire::Hello>(&sent.frame.body);
             const auto asked = at.find(sent.endpoint);
             if (hello == nullptr || asked == at.end()) continue;
-            answers.push_back(
-                frame(id_of(asked->second), key_of(2),
-                      wire::HelloReply{introduction_of(asked->second), {}, spec, hello->nonce, {}},
-                      loop.id()));
+            answers.push_back(frame(
+                id_of(asked->second), key_of(2),
+                wire::HelloReply{introduction_of(asked->second), outside(), spec, hello->nonce, {}},
+                loop.id()));
         }
         turn(answers);
     }

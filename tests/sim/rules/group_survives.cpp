@@ -43,8 +43,8 @@ bool GroupSurvives::awaits_lost_place(const Process& process) const {
 void GroupSurvives::on_event(const Process& process, const Event& event) {
     if (const auto* refused = std::get_if<Refused>(&event)) {
         if (suspects_.contains(process.node)) return;
-        const bool lacks_place = refused->reason.starts_with(group::group_full) ||
-                                 (refused->reason.find(group::witness_limit) != std::string::npos &&
+        const bool lacks_place = refused->reason.starts_with("group_full: ") ||
+                                 (refused->reason.find(" witnesses, and ") != std::string::npos &&
                                   !entered_.contains(process.life));
         if (lacks_place && has_admitted_spare()) return;
         broken(group_survives, process.label() + " is refused: " + refused->reason);

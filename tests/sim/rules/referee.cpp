@@ -30,8 +30,7 @@ void Referee::started(Process& process) {
                                 profile_.role_of(process.node) == Role::member;
     watch(process).roles = {process.label(), process.is_tie_breaker, may_hold_lease};
     whole_group_.started(process.node,
-                         process.is_tie_breaker || profile_.role_of(process.node) == Role::witness,
-                         process.level);
+                         process.is_tie_breaker || profile_.role_of(process.node) == Role::witness);
     notice_id(process);
 }
 
@@ -183,9 +182,6 @@ void Referee::turned(Process& process) {
         look_at_group_time(process);
         if (!process.loop->finished()) check_absences(process);
         look_at_log(process);
-        if (levels_.look(process.label(), seen.id, *process.loop->machine(), process.level)) {
-            ++counters_.updates;
-        }
         look_at_role(process);
         look_at_state(process);
         look_at_stamps(process);

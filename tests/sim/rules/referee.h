@@ -24,7 +24,6 @@
 #include "tests/sim/rules/group_time_held.h"
 #include "tests/sim/rules/incarnation_order.h"
 #include "tests/sim/rules/leader_requests.h"
-#include "tests/sim/rules/levels_understood.h"
 #include "tests/sim/rules/locks_held.h"
 #include "tests/sim/rules/log_matching.h"
 #include "tests/sim/rules/losses_told.h"
@@ -294,7 +293,6 @@ private:
     SenderOrder senders_;
     LossesTold losses_;
     SyncsTrue syncs_;
-    LevelsUnderstood levels_;
     AnswersMatch answers_;
     PairWrites pair_writes_;
 };

@@ -34,8 +34,8 @@ void RegistryAsListed::applies(const std::string& label, const consensus::StateM
         if (PlainRegistry::written_down(machine.registry().tree()) != group.list.nodes()) {
             broken(rule, label + " has another one before index " + std::to_string(entry.index));
         }
-        if (changes->client && consensus::find_refusal_of(*changes, machine.level())) {
-            broken("the log has nothing that a member of its level can't read",
+        if (changes->client && consensus::find_refusal_of(*changes)) {
+            broken("the log has nothing that a member cannot read",
                    label + " finds such a change at index " + std::to_string(entry.index));
         }
         change(group, machine, entry.index, *changes);

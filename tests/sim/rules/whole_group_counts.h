@@ -15,9 +15,8 @@ namespace quorate::sim {
 
 class WholeGroupCounts {
 public:
-    void started(Node node, bool is_witness_or_tie_breaker, std::uint16_t level) {
+    void started(Node node, bool is_witness_or_tie_breaker) {
         if (is_witness_or_tie_breaker) arbiters_.insert(node);
-        has_old_members_ |= level < consensus::level_of_min_yes;
     }
 
     /// Call before `machine` applies `poll`.
@@ -37,7 +36,7 @@ public:
             least -= present_arbiters;
             most -= std::min<std::int64_t>(present_arbiters, 1);
         }
-        if (machine.spec().pair || has_old_members_) least = 0;
+        if (machine.spec().pair) least = 0;
         polls_.try_emplace(poll.poll, Expected{poll.kind, least, std::max<std::int64_t>(most, 0)});
     }
 
@@ -67,7 +66,6 @@ private:
         std::int64_t most_absent = 0;
     };
     std::set<Node> arbiters_;
-    bool has_old_members_ = false;
     std::map<PollId, Expected> polls_;
 };
 

@@ -32,7 +32,6 @@ constexpr std::array<Field, 57> told = {{
     {&Counters::resizes, "resizes"},
     {&Counters::retimings, "retimings"},
     {&Counters::transfers, "transfers"},
-    {&Counters::updates, "updates"},
     {&Counters::polls, "polls"},
     {&Counters::actions, "actions done"},
     {&Counters::missed, "missed"},

@@ -35,7 +35,6 @@ struct Counters {
     std::uint64_t resizes = 0;    ///< agreed
     std::uint64_t retimings = 0;  ///< that an operator has seen
     std::uint64_t transfers = 0;  ///< that went through
-    std::uint64_t updates = 0;    ///< groups that moved on to a newer level
     std::uint64_t actions = 0;
     std::uint64_t missed = 0;
     std::uint64_t cancelled = 0;

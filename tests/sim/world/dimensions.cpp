@@ -150,9 +150,7 @@ void draw_disks(base::Random& random, Profile& profile) {
 
 void draw_clocks(base::Random& random, Profile& profile) {
     profile.member.clock = random.one_in(3) ? ActionClock::tai : ActionClock::realtime;
-    // A leader of an older version compares no clocks, so its group needs clock_error under these
-    // time services.
-    if (random.one_in(2) || profile.updates) profile.member.clock_error = 500us;
+    if (random.one_in(2)) profile.member.clock_error = 500us;
     profile.member.clock_drift = MemberOptions{}.clock_drift;
     profile.usual_clocks = true;
     profile.weights[static_cast<std::size_t>(Fault::step_wall_clock)] =
@@ -163,8 +161,7 @@ void draw_components(base::Random& random, Profile& profile) {
     maybe_enable(random, profile, Fault::flood);
     profile.copied_a_turn = group::LoopOptions{}.copied_a_turn;
     profile.member.mailbox_events = random.one_in(2) ? 256 : MemberOptions{}.mailbox_events;
-    profile.mixes_versions =
-        random.one_in(3) && !profile.updates && profile.links.bits_per_second == 0;
+    profile.mixes_versions = random.one_in(3) && profile.links.bits_per_second == 0;
     if (profile.mixes_versions) profile.user_machines = 1;
 }
 
@@ -186,7 +183,6 @@ void draw_pair(base::Random& random, Profile& profile) {
     profile.machines = 2 + profile.observers;
     profile.anchors = std::min(profile.anchors, 2U);
     profile.witnesses = profile.resize_to = 0;
-    profile.updates = false;  // no older release supports pairs
     profile.disks_stall = random.one_in(3);
 }
 
@@ -194,12 +190,7 @@ void draw_pair(base::Random& random, Profile& profile) {
 void draw_tie_breakers(base::Random& random, Profile& profile) {
     std::uint32_t seats = profile.spec.seats();
     if (profile.resize_to > 0) seats = std::min(seats, profile.resize_to);
-    // Release 0.3.0 delays the adoption of protocol level 7.
-    if (random.one_in(3) && !profile.outages) {
-        profile.updates = true;
-        profile.old_level = consensus::level_of_pairs - 1;
-    }
-    if (profile.updates) seats = std::min(seats, base::exchanged_max_voters(profile.spec));
+    (void)random.one_in(3);  // The profiles of pinned seeds depend on this draw.
     if (seats < profile.witnesses + 2) return;
     profile.tie_breakers = random.one_in(4) ? seats - profile.witnesses - 1 : 1;
 }

@@ -43,7 +43,7 @@ Profile Mistakes::healthy_profile(Profile profile, Mistake mistake) {
     // A restarting member needs a seed besides itself and the suspect.
     profile.anchors = std::min(std::max(profile.anchors, 3U), spec.size);
     profile.resize_to = 0;
-    profile.updates = profile.disks_stall = false;
+    profile.disks_stall = false;
     profile.dimensions = {.mistakes = true};
     profile.links = {};
     profile.sync_time = {};

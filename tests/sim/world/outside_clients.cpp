@@ -134,7 +134,7 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
         parts.emplace_back(
             registry::Create{.path = client.path, .lifetime = registry::Lifetime::ephemeral});
     }
-    // Some transactions include an operation that is invalid or needs protocol level 2.
+    // Some transactions include an operation that is invalid, or sets the node's counters.
     std::optional<ErrorCode> refusal;
     if (++client.writes % 7 == 0) {
         parts.emplace_back(registry::Check{std::string(registry::max_path_bytes + 1, '/')});
@@ -142,8 +142,6 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
     } else if (client.writes % 5 == 0) {
         const auto version = static_cast<std::uint32_t>(client.version + 10);
         parts.emplace_back(registry::SetStat{.path = client.path, .data_version = version});
-        const consensus::StateMachine* machine = world_.find(client.server)->loop->machine();
-        if (machine == nullptr || machine->level() < 2) refusal = ErrorCode::refused;
     }
     client.waits = true;
     store.change({client.session.id, {}}, std::move(parts),

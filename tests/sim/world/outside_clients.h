@@ -2,7 +2,7 @@
 // versioned writes, and moves to another member when its server stops responding.
 //
 // Invariants: a client's requests are applied once and in order. No session ends while its client
-// may still consider it valid. Invalid or unsupported requests are rejected in request order.
+// may still consider it valid. Invalid requests are rejected in request order.
 #pragma once
 
 #include <cstdint>

@@ -33,12 +33,11 @@ struct Process {
     std::unique_ptr<SimTransport> transport;
     SimMailbox mailbox;
     SimAlarm alarm;
-    std::unique_ptr<SimDisk> disk;                  ///< a durable one's
-    std::uint16_t level = consensus::newest_level;  ///< that it understands
-    raft::Index applied_before = 0;                 ///< in a former run
-    bool power_was_cut = false;                     ///< since that
-    bool disk_was_full = false;                     ///< when the former run ended
-    std::vector<PollId> settled_before;             ///< io::LogStore::Stored::settled_actions
+    std::unique_ptr<SimDisk> disk;       ///< a durable one's
+    raft::Index applied_before = 0;      ///< in a former run
+    bool power_was_cut = false;          ///< since that
+    bool disk_was_full = false;          ///< when the former run ended
+    std::vector<PollId> settled_before;  ///< io::LogStore::Stored::settled_actions
     std::unique_ptr<group::GroupLoop> loop;
 
     io::Inputs inputs;  ///< for the next turn

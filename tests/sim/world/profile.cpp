@@ -184,10 +184,8 @@ Profile draw_profile(std::uint64_t seed) {
     profile.writes_under_lock = seed % 14 == 7;
     profile.keeps_nodes = seed % 6 == 5 || profile.writes_under_lock;
     profile.lists_access = seed % 11 == 3;
-    profile.updates = seed % 5 == 1;
-    // No pinned seed has these remainders. Raising the level would lock older members out.
-    profile.sets_min_yes =
-        (seed % 31 == 20 || seed % 31 == 26 || seed % 31 == 28) && !profile.updates;
+    // No pinned seed has these remainders.
+    profile.sets_min_yes = seed % 31 == 20 || seed % 31 == 26 || seed % 31 == 28;
     // One seed in seventeen is about an operator who changes the timing, again and again.
     if (seed % 17 == 9) draw_retiming(random, profile);
     // Three seeds in eleven are of standbys; in two of them a component needs time to stop.
@@ -203,7 +201,7 @@ Profile draw_profile(std::uint64_t seed) {
     if (seed % 4 == 1) profile.outside_clients = 1 + seed % 5;
     if (has_user_machines(seed)) {
         profile.user_machines = random.one_in(2) ? 1 : 2;
-        if (random.one_in(2)) profile.old_level = consensus::level_of_machines - 1;
+        (void)random.one_in(2);  // The profiles of pinned seeds depend on this draw.
         // Each chunk of an uploaded snapshot is a log entry, so tiny chunks would flood the log.
         profile.compaction.chunk_bytes = std::max<std::size_t>(profile.compaction.chunk_bytes, 500);
     }
@@ -220,7 +218,7 @@ Profile draw_outage_profile(std::uint64_t seed) {
     profile.outages = true;
     profile.resize_to = 0;
     profile.machines = profile.spec.size + profile.observers;
-    profile.updates = profile.renumbers = false;
+    profile.renumbers = false;
     if (seed % 3 == 0 && profile.spec.size > 3) profile.spec.max_voters = 3;
     const auto drawn = std::exchange(profile.weights, {});
     for (const Fault fault :
@@ -244,8 +242,8 @@ Profile draw_durable_profile(std::uint64_t seed) {
     // Its disks know the timing: its configurations may say the faster one.
     if (profile.other_timing && seed % 2 == 0)
         std::swap(profile.spec.timing, *profile.other_timing);
-    // A group of one grows only if it is durable, and not at level 1.
-    if (seed % 7 == 4 && profile.deployed() == 1 && !profile.updates) {
+    // A group of one grows only if it is durable.
+    if (seed % 7 == 4 && profile.deployed() == 1) {
         profile.resize_to = 2;
         ++profile.machines;
     }

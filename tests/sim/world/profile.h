@@ -76,9 +76,6 @@ struct Profile {
     bool resigns = false;      ///< components resign now and then, and change their priorities
     bool drains = true;        ///< a leaving member waits until its messages are read
     bool preferences = false;  ///< members differ in their wish to lead
-    /// Each machine's first process is of the first version, and all after it are of this one.
-    bool updates = false;
-    std::uint16_t old_level = 1;  ///< with `updates`: the protocol level of the first version
     /// The number of user state machines. If it is not 0, there is a mirror too (replication.h).
     std::uint32_t user_machines = 0;
     std::uint32_t anchors =
@@ -124,12 +121,8 @@ struct Profile {
     /// Returns whether the run ends with the phase of incidents.h.
     bool has_incidents() const { return spec.durable && (dimensions.fleet || dimensions.disks); }
     bool has_surplus_machine() const { return deployed() > std::max(spec.size, resize_to); }
-    /// Returns whether members may lack a seat, because of an explicit max_voters or an older
-    /// member.
-    bool limits_voters() const {
-        return std::max(spec.size, resize_to) >
-               (updates ? base::exchanged_max_voters(spec) : spec.max_voters);
-    }
+    /// Returns whether members may lack a seat, because of an explicit max_voters.
+    bool limits_voters() const { return std::max(spec.size, resize_to) > spec.max_voters; }
     /// Returns whether incarnations must exclude each other (tests/sim/README.md, Exemptions).
     bool across_incarnations() const { return !has_surplus_machine() && !limits_voters(); }
     /// By which whatever has to happen in time is judged.

@@ -11,8 +11,7 @@ Readiness::Readiness(World& world, std::uint64_t seed)
       is_mixed_(random_.one_in(3)) {}
 
 void Readiness::begin(Process& process) {
-    // Release 0.3.0 has no set_ready().
-    if (!world_.profile().dimensions.readiness || process.level < consensus::level_of_pairs) return;
+    if (!world_.profile().dimensions.readiness) return;
     if (is_mixed_ && random_.one_in(2)) return;
     const bool ready = calm_ || !random_.one_in(3);
     // Some components first report when they may already hold the lease.

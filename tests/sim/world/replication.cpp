@@ -25,9 +25,7 @@ Replication::Replication(World& world, std::uint64_t seed)
 }
 
 void Replication::begin(Process& process) {
-    // Simulated old versions run the current code, so skip members whose protocol level predates
-    // user state machines.
-    if (machines_.empty() || is_closed_ || process.level < consensus::level_of_machines ||
+    if (machines_.empty() || is_closed_ ||
         world_.profile().role_of(process.node) == Role::witness) {
         return;
     }
@@ -126,13 +124,6 @@ void Replication::calm_down() {
 
 void Replication::converge(const std::function<void()>& settle) {
     if (machines_.empty()) return;
-    for (Node node = 0; node < world_.machines(); ++node) {
-        const Process* const process = world_.process(node);
-        if (process == nullptr || process->level >= consensus::level_of_machines) continue;
-        world_.kill(node);
-        world_.start(node);
-        settle();
-    }
     for (const auto& [life, host] : hosts_) {
         if (host->version != 1 || world_.find(life) == nullptr) continue;
         host->version = 2;

@@ -25,9 +25,9 @@ public:
     bool take(Process& process, const Event& event);
     /// Ends the random requests and the injected faults.
     void calm_down();
-    /// Upgrades the members whose protocol level predates user state machines, and gives every
-    /// member replicas and a mirror. Throws RuleBroken unless all of them converge and the stored
-    /// commands are compacted. `settle` must run the simulation until all members have rejoined.
+    /// Gives every member replicas and a mirror. Throws RuleBroken unless all of them converge and
+    /// the stored commands are compacted. `settle` must run the simulation until all members have
+    /// rejoined.
     void converge(const std::function<void()>& settle);
     /// Destroys all replicas and mirrors. Processes that start later get none.
     void close_all();

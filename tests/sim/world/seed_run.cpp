@@ -121,7 +121,6 @@ public:
         faults_.end();
         if (profile_.links.mtu_hole) world_.run_for(10s);  // TCP has backed off
         settling_.run();
-        if (profile_.dimensions.any() && profile_.spec.kind == Kind::coordinated) finish_upgrade();
         readiness_.make_all_ready();
         const auto settle = [this] { settling_.run(); };
         PairDrills drills(world_, seed_, settle);
@@ -145,17 +144,6 @@ public:
     const std::optional<std::string>& tcp_shortfall() const { return tcp_shortfall_; }
 
 private:
-    /// Restarts the members of the older version one at a time. A large group must then seat all.
-    void finish_upgrade() {
-        for (Node node = 0; node < world_.machines(); ++node) {
-            const Process* process = world_.process(node);
-            if (process == nullptr || process->level == consensus::newest_level) continue;
-            world_.kill(node);
-            world_.start(node);
-            settling_.run();
-        }
-    }
-
     /// The comparison needs two further runs, so only half of the seeds with drawn links make it.
     void compare_with_tcp() {
         if (seed_ % 2 == 0 || profile_.spec.size < 2) return;

@@ -52,11 +52,8 @@ std::optional<std::string> Settling::what_is_missing() {
     if (!poll_) return "the poll is not opened";
     if (got_result_.count(poll_) < all) return "the poll's result did not reach everybody";
     // Only the electorate performs an action.
-    const auto abstains = [](const Process* each) {
-        return each->is_tie_breaker && each->loop->machine()->level() >= consensus::level_of_pairs;
-    };
-    const auto tie_breakers =
-        static_cast<std::size_t>(std::ranges::count_if(world_.processes(), abstains));
+    const auto tie_breakers = static_cast<std::size_t>(
+        std::ranges::count_if(world_.processes(), &Process::is_tie_breaker));
     if (acted_in_time_.size() + world_.profile().witnesses + tie_breakers < all)
         return "not everybody acted";
     for (Process* process : world_.processes()) {
@@ -150,31 +147,11 @@ std::optional<std::string> Settling::not_settled() {
         leads |= process->loop->id() == leader &&
                  process->mailbox.lease_until() > process->clock.now().elapsed;
     }
-    // Beside a member that predates state machines, no replica can be current. The leader must
-    // then give that as the reason why it has no lease.
-    const auto lacks_machines = [](const Process* each) {
-        return each->level < consensus::level_of_machines;
-    };
-    const auto explains = [&](const Process* each) {
-        return each->loop->id() == leader &&
-               each->mailbox.status().waiting_for.find("upgrade all members") != std::string::npos;
-    };
-    if (!leads && !(std::ranges::any_of(all, lacks_machines) && std::ranges::any_of(all, explains)))
-        return "nobody holds the lease";
-    const auto is_current = [](const Process* each) {
-        return each->level >= consensus::level_of_pairs;
-    };
-    if (std::ranges::any_of(all, &Process::is_tie_breaker) &&
-        std::ranges::all_of(all, is_current) &&
-        all.front()->loop->machine()->level() < consensus::level_of_pairs)
-        return "a group with a tie-breaker has not adopted protocol level 7";
+    if (!leads) return "nobody holds the lease";
+    if (all.front()->loop->machine()->level() < consensus::newest_level)
+        return "the group has not adopted the newest protocol level";
     GroupSpec spec = world_.profile().spec;
     spec.size = world_.size();
-    // A group with an older member may keep the seats that it has.
-    if (std::ranges::any_of(
-            all, [](const Process* each) { return each->level < consensus::level_of_fleets; })) {
-        spec.max_voters = std::max(base::exchanged_max_voters(spec), seats.seats);
-    }
     if (living < spec.seats() || seats.joint() || seats.seats != spec.seats())
         return "seats are held by the dead";
     const std::uint32_t spare = (spec.seats() - 1) / 2;

@@ -156,13 +156,9 @@ void World::start(Node node, bool move) {
                     profile_.beacon ? 1 : 0);
     group::LoopOptions options = loop_options(node, process);
     options.level = machine.level;
-    // A machine runs the first version, until it is started again.
-    if (profile_.updates && machine.starts++ == 0) options.level = profile_.old_level;
     if (machine.refuses_until > scheduler_.now()) process.refused_until = machine.refuses_until;
-    process.level = options.level;
-    options.member.tie_breaker |= profile_.is_tie_breaker(node) &&
-                                  options.member.role == Role::member &&
-                                  options.level >= consensus::level_of_pairs;
+    options.member.tie_breaker |=
+        profile_.is_tie_breaker(node) && options.member.role == Role::member;
     process.is_tie_breaker = options.member.tie_breaker;
     process.stated_clock_error = options.member.clock_error;
     io::LogStore::Stored stored;

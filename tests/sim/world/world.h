@@ -146,7 +146,6 @@ private:
         bool power_was_cut = false;  ///< since a process last started
         bool disk_was_full = false;  ///< true if the last process has writes that wait for space
         Nanos refuses_until = base::long_ago;  ///< also applies to processes that start meanwhile
-        std::uint32_t starts = 0;
         std::uint16_t level = consensus::newest_level;
         std::uint32_t host = 0;
         std::uint32_t port = 5000;

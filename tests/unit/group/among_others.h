@@ -102,6 +102,13 @@ struct AmongOthers : OneMember {
         peers.heard(id, {}, context.now());
         return peers.answered(id, standing, true, true, context.now());
     }
+    /// Registers that peer `number` has announced the newest level in a Hello.
+    void announce(std::uint64_t number) {
+        wire::Standing standing;
+        standing.newest_level = consensus::newest_level;
+        peers.introduce(consensus::member(number), introduction_of(number), context.now());
+        peers.describes_itself(consensus::member(number), standing);
+    }
     void mark_dead(std::uint64_t number) {
         meet(number);
         peers.mark_dead(consensus::member(number), false, context.now());

@@ -245,21 +245,6 @@ TEST(ClientProxy, RejectsEmptyAndOversizedChangesInRequestOrder) {
     EXPECT_TRUE(is_refused(std::vector<registry::Part>(4, longest)));
 }
 
-TEST(ClientProxy, RejectsAChangeThatAnOlderMemberCannotDecode) {
-    Serving here;
-    const consensus::ChangeRegistry change{
-        .from = {}, .parts = {registry::Check{"/"}, registry::SetStat{"/", 50}}};
-    EXPECT_FALSE(outcome_in_its_turn(here, change).error);
-
-    consensus::Founding founding = here.known.machine->founding();
-    founding.roster[2].level = 1;
-    *here.known.machine = consensus::StateMachine(founding);
-    const registry::Outcome outcome = outcome_in_its_turn(here, change);
-    ASSERT_TRUE(outcome.error);
-    EXPECT_EQ(outcome.error->code, ErrorCode::refused);
-    EXPECT_EQ(outcome.failed, 1u);
-}
-
 TEST(ClientProxy, ReportsAConnectionAsClosedWhenADuplicateOpenRequestSupersedesIt) {
     Serving here;
     const auto client = here.open();

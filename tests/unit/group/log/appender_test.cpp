@@ -16,7 +16,8 @@ struct Appending : AmongOthers {
         enter();
         clock.time.elapsed = context.time.elapsed;
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
-        appender.emplace(context, known, post, clocks, *polls);
+        context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
+        appender.emplace(context, known, peers, post, clocks, *polls);
     }
     /// Returns the last command in the log.
     consensus::Command last() const {
@@ -50,20 +51,21 @@ TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
     EXPECT_NE(appended.now_ms, 7);
 }
 
-TEST(Appender, RejectsACommandThatAnOlderMemberCannotDecode) {
+TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheNewestLevel) {
     Appending here;
-    const consensus::ChangeRegistry change{
-        .from = member(2), .parts = {registry::SetStat{"/"}}, .visit = 1};
+    here.context.options.level = consensus::newest_level;
+    here.meet(2);  // Member 3 is absent.
     const raft::Index before = here.length();
-    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
-    EXPECT_EQ(here.length(), before + 1);
+    here.appender->handle_proposal(here.from(2),
+                                   {7, consensus::encode(consensus::Resize{member(2), 7, 5})});
+    here.appender->take_early();
+    EXPECT_EQ(here.length(), before);
+    EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
 
-    consensus::Founding founding = here.known.machine->founding();
-    founding.roster[2].level = 1;
-    *here.known.machine = consensus::StateMachine(founding);
-    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
-    EXPECT_EQ(here.length(), before + 1);
-    EXPECT_EQ(here.sent<wire::ProposalReply>().size(), 1u);
+    here.announce(2);
+    here.appender->take_early();
+    ASSERT_EQ(here.length(), before + 2);
+    EXPECT_TRUE(consensus::is_adoption_of_level_7(here.known.raft->log().at(before + 1).data));
 }
 
 TEST(Appender, DoesNotAppendOrEncodeAVoteImmediately) {
@@ -82,7 +84,7 @@ TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
     here.enter(3);  // no leader has been elected yet
     here.polls.emplace(here.context, here.clocks, *here.known.machine,
                        [](const consensus::Command&) {});
-    Appender appender(here.context, here.known, here.post, here.clocks, *here.polls);
+    Appender appender(here.context, here.known, here.peers, here.post, here.clocks, *here.polls);
     const raft::Index before = here.length();
     consensus::Command resize = consensus::Resize{member(1), 7, 5};
     Payload bytes;

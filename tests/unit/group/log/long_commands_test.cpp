@@ -21,7 +21,8 @@ struct LongCommands : AmongOthers, ::testing::Test {
         known.raft->receive(context.time, consensus::member(2), append);
         pump();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
-        appender.emplace(context, known, post, clocks, *polls);
+        context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
+        appender.emplace(context, known, peers, post, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
 

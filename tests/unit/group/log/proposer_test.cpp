@@ -17,7 +17,8 @@ struct Member : AmongOthers {
         enter(voters);
         watch.entered();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
-        appender.emplace(context, known, post, clocks, *polls);
+        context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
+        appender.emplace(context, known, peers, post, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
     /// Makes this member a follower of member 2 in a new term.

@@ -46,11 +46,6 @@ TEST(RoundTrips, AWaitForTheDiskDoesNotCount) {
     MeasuringLeader leader;
     leader.hear(2, 30ms, 20ms);
     EXPECT_FALSE(leader.refuses());
-
-    MeasuringLeader of_older_members;
-    of_older_members.context.options.spec.durable = true;
-    of_older_members.hear(2, 30ms, 0ms);
-    EXPECT_FALSE(of_older_members.refuses());
 }
 
 TEST(RoundTrips, ALongerElectionTimeoutIsNeverRefused) {

@@ -28,6 +28,7 @@ struct Leader : AmongOthers {
     }
     /// Handles a join request from member `number`, and returns the reply.
     wire::JoinReply ask(std::uint64_t number, Role role = Role::member) {
+        announce(number);
         admission->asked(from(number), {introduction_of(number, role), context.options.spec, 5});
         const auto replies = sent<wire::JoinReply>();
         EXPECT_EQ(replies.size(), 1u);
@@ -137,49 +138,6 @@ TEST(Admission, EvictsNoMemberAfterTheLeadersOwnStall) {
     here.context.stall_ended_at = here.context.now();
     here.admission->on_heartbeat();
     EXPECT_TRUE(here.take_proposed<consensus::Leave>().empty());
-}
-
-/// Restarts member `number` with support for `level`. Returns the levels that the leader proposes.
-std::vector<consensus::RaiseLevel> restart_at_level(Leader& here, std::uint64_t number,
-                                                    std::uint16_t level) {
-    consensus::Join joins{consensus::record(number)};
-    joins.member.level = level;
-    joins.member.run = 1;
-    here.apply(joins);
-    here.meet(number);
-    here.pass(here.context.timing().election_max);
-    here.admission->on_heartbeat();
-    return here.take_proposed<consensus::RaiseLevel>();
-}
-
-TEST(Admission, RaisesTheProtocolLevelOnceTheFullGroupSupportsIt) {
-    Leader here(2, 3);
-    consensus::Founding founding = consensus::founded_by(2, here.context.options.spec);
-    for (MemberRecord& founder : founding.roster) founder.level = 1;
-    *here.known.machine = consensus::StateMachine(founding);
-    EXPECT_TRUE(restart_at_level(here, 1, 2).empty());
-    EXPECT_TRUE(restart_at_level(here, 2, 2).empty()) << "one of three isn't in";
-    const auto proposed = restart_at_level(here, 3, 2);
-    ASSERT_EQ(proposed.size(), 1u);
-    EXPECT_EQ(proposed[0].level, 2);
-    here.apply(proposed[0]);
-
-    wire::Introduction outdated = Leader::introduction_of(4);
-    outdated.level = 1;
-    here.transport.frames.clear();
-    here.admission->asked(here.from(4), {outdated, here.context.options.spec, 5});
-    const wire::JoinReply reply = here.sent<wire::JoinReply>().at(0).body;
-    EXPECT_EQ(reply.answer, Answer::refused);
-    EXPECT_TRUE(reply.reason.ends_with("upgrade this member")) << reply.reason;
-}
-
-/// After a rollback of all machines, the roster still lists the levels of the newer release.
-TEST(Admission, NeverRaisesTheProtocolLevelAboveTheLeadersOwn) {
-    Leader here(3, 3);
-    constexpr std::uint16_t next = consensus::newest_roster_level + 1;
-    for (std::uint64_t number = 1; number <= 3; ++number)
-        EXPECT_TRUE(restart_at_level(here, number, next).empty());
-    EXPECT_EQ(here.known.machine->level_of_all(), next);
 }
 
 }  // namespace

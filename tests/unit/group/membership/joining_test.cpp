@@ -70,7 +70,7 @@ TEST(Joining, FollowsARedirectAndReportsARefusal) {
     EXPECT_EQ(here.answer(second[0].body, wire::JoinReply::Answer::refused), "the group is full");
 }
 
-TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
+TEST(Joining, JudgesARefusalByItsCode) {
     using Refusal = wire::JoinReply::Refusal;
     Newcomer here;
     here.context.options.member.waits_for_place = true;
@@ -82,10 +82,9 @@ TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
             here.from(2), {wire::JoinReply::Answer::refused, {}, "", text, nonce, refusal});
     };
     EXPECT_TRUE(waits_after(Refusal::group_full, "reworded"));
-    EXPECT_TRUE(waits_after(Refusal::unstated, "group_full: from 0.3.0"));
     EXPECT_FALSE(waits_after(Refusal::other, "group_full: misleading"));
     EXPECT_FALSE(waits_after(static_cast<Refusal>(99), "from a later release"));
-    EXPECT_TRUE(waits_after(Refusal::unstated, "g has 1 witnesses, and its size of 3 allows"));
+    EXPECT_TRUE(waits_after(Refusal::witnesses, "to a newcomer that waits"));
     here.context.options.member.waits_for_place = false;
     EXPECT_FALSE(waits_after(Refusal::witnesses, "to a newcomer"));
     here.context.life.admit();

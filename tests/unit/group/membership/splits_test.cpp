@@ -39,7 +39,7 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
     EXPECT_EQ(hear_both_leaders(), 1U);
 }
 
-TEST(Splits, WithOlderMembersTheEarlierDatePrevailsUnlessTheLaterIsARecoveryOrAloneHasData) {
+TEST(Splits, WithoutSeniorityTheEarlierDatePrevailsUnlessTheLaterIsARecoveryOrAloneHasData) {
     wire::Standing first;
     first.incarnation = {0, 2};
     first.epoch = 10;
@@ -93,15 +93,6 @@ TEST_F(SplitRanking, ComparesMeasuredAgesUnlessOnlyOneSideHasData) {
     expect_survivor(second, Ground::age);
     second.empty = true;
     expect_survivor(first, Ground::data);
-}
-
-TEST_F(SplitRanking, ComparesDatesIfEitherSideHasAnOlderMember) {
-    first.seniority->size = 1;
-    for (wire::Standing* mixed : {&first, &second}) {
-        mixed->seniority->versions = wire::Versions::mixed;
-        expect_survivor(first, Ground::date);
-        mixed->seniority->versions = wire::Versions::current;
-    }
 }
 
 TEST_F(SplitRanking, AGroupOfOneYieldsUnlessItIsGrowing) {

@@ -17,7 +17,8 @@ struct Asked : AmongOthers {
         enter();
         watch.entered();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
-        appender.emplace(context, known, post, clocks, *polls);
+        context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
+        appender.emplace(context, known, peers, post, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
     /// Receives `question` from a non-member, and returns the immediate responses.

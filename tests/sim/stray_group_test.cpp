@@ -1,4 +1,4 @@
-// Tests splits in which some members decide as version 0.3.0 does, by the founding date.
+// Tests a split between a group and a stray group of one.
 #include <gtest/gtest.h>
 
 #include <bitset>
@@ -12,12 +12,10 @@ using namespace std::chrono_literals;
 
 /// Nodes 0 to 2 form a durable group. Node 3 is a group of one with a wrong date.
 struct TrioAndStray : SmallWorld {
-    explicit TrioAndStray(std::bitset<4> is_old, Nanos clock_error = -1h)
-        : SmallWorld(calm_trio(), is_old.to_ulong()) {
+    explicit TrioAndStray(Nanos clock_error) : SmallWorld(calm_trio()) {
         world_.dismiss_referee();
         world_.add_machine();
-        world_.configure = [is_old](Node node, group::LoopOptions& options) {
-            options.has_seniority = !is_old[node];
+        world_.configure = [](Node node, group::LoopOptions& options) {
             options.member.role = Role::member;
             if (node == 3) options.spec.size = 1;
         };
@@ -51,12 +49,12 @@ struct TrioAndStray : SmallWorld {
     }
 };
 
-TEST(MixedSplits, TheLargerGroupSurvivesIfAllMembersAreCurrent) {
-    EXPECT_EQ(TrioAndStray(0).meet(), 0b0111U);
+TEST(StrayGroup, TheLargerGroupSurvivesAlthoughItsDateIsLater) {
+    EXPECT_EQ(TrioAndStray(-1h).meet(), 0b0111U);
 }
 
-TEST(MixedSplits, TheSurvivorCommitsAHigherEpochBeforeTheLoserStops) {
-    TrioAndStray split(0, 1h);
+TEST(StrayGroup, TheSurvivorCommitsAHigherEpochBeforeTheLoserStops) {
+    TrioAndStray split(1h);
     World& world = split.world();
     const std::uint64_t losers_epoch = world.process(3)->mailbox.status().epoch;
     ASSERT_LT(world.process(0)->mailbox.status().epoch, losers_epoch);
@@ -69,19 +67,6 @@ TEST(MixedSplits, TheSurvivorCommitsAHigherEpochBeforeTheLoserStops) {
     };
     EXPECT_EQ(split.meet(), 0b0111U);
     EXPECT_GT(survivors_epoch, losers_epoch);
-}
-
-TEST(MixedSplits, ExactlyOneSideSurvivesIfAnyMemberIsOld) {
-    for (unsigned long bits = 1; bits < 16; ++bits) {
-        const std::bitset<4> is_old(bits);
-        SCOPED_TRACE("old members: " + is_old.to_string());
-        const std::bitset<4> runs = TrioAndStray(is_old).meet();
-        const bool trio_has_quorum = (runs << 1).count() > 1;
-        EXPECT_NE(trio_has_quorum, runs[3]);
-        // A single old follower may stop before its leader hears of the stray. The remaining
-        // members then decide by the current rules.
-        EXPECT_TRUE(runs[3] || (is_old.count() == 1 && !is_old[3]));
-    }
 }
 
 }  // namespace

@@ -1,0 +1,30 @@
+// The protocol levels (docs/internals/protocol.md, Levels and formats). A leader raises its group
+// to `newest_level` before it appends any application data. The lower levels remain because a
+// stored log must replay by the rules under which it was written: only the state machine tests for
+// them.
+#pragma once
+
+#include <cstdint>
+
+namespace quorate::consensus {
+
+inline constexpr std::uint16_t newest_level = 7;
+/// The level of a new incarnation, unless its founding needs a higher one. Each founder computes
+/// the initial state itself, also one of release 0.4.0, so this value is part of the protocol.
+inline constexpr std::uint16_t founding_level = 3;
+/// The value of MemberRecord::level in new records. Members announce higher levels in their Hellos.
+inline constexpr std::uint16_t newest_roster_level = 6;
+
+/// Adds SetStat, node data of up to 16 MiB, and the growth of a durable group from one to two.
+inline constexpr std::uint16_t level_of_large_nodes = 2;
+inline constexpr std::uint16_t level_of_retiming = 3;
+inline constexpr std::uint16_t level_of_machines = 4;
+/// Adds versions and the removal of user state machines.
+inline constexpr std::uint16_t level_of_machine_versions = 5;
+inline constexpr std::uint16_t level_of_min_yes = 5;
+/// Adds a seat for every member, and RaiseEpoch.
+inline constexpr std::uint16_t level_of_fleets = 6;
+/// Adds pairs, and removes tie-breakers from the electorate of polls.
+inline constexpr std::uint16_t level_of_pairs = 7;
+
+}  // namespace quorate::consensus

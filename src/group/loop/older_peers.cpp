@@ -1,0 +1,140 @@
+#include "group/loop/older_peers.h"
+
+#include <algorithm>
+
+#include "group/membership/discovery_rules.h"
+
+namespace quorate::group {
+
+namespace {
+
+constexpr const char* update_advice =
+    "Update to 0.4.0 first, or stop all members and update them together";
+
+std::string describe_older(const wire::Introduction& peer) {
+    return peer.name + " at " + peer.endpoint + " runs a release of Quorate before 0.4.0";
+}
+
+}  // namespace
+
+bool OlderPeers::is_older(const wire::Frame& frame) const {
+    if (const auto* hello = std::get_if<wire::Hello>(&frame.body))
+        return hello->standing.newest_level < context_.options.level;
+    if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body))
+        return reply->standing.newest_level < context_.options.level;
+    const Peer* peer = peers_.find(frame.header.sender);
+    return peer != nullptr && peer->older_start == frame.header.start();
+}
+
+std::optional<std::string> OlderPeers::take(const wire::Frame& frame) {
+    const wire::Header& from = frame.header;
+    ++context_.drops.other_version;
+    const auto note = [&](const auto& body) {
+        peers_.mark_older(from.sender, from.start(), context_.now());
+        founding_.note_data(from, body.self, body.standing);
+        access_.post_notice(describe_older(body.self) + ", which this member refuses. " +
+                            update_advice);
+    };
+    if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
+        note(*hello);
+        // A leaderless process would take a reply for an admission.
+        if (hello->spec.kind == Kind::coordinated)
+            discovery_.object(from, *hello, wire::Objection::none);
+        peers_.add_target(hello->self.endpoint, context_.now());
+    } else if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body)) {
+        if (discovery_.asked_at(*reply) == base::long_ago) return std::nullopt;
+        note(*reply);
+        return take_reply(from, *reply);
+    } else if (const auto* request = std::get_if<wire::JoinRequest>(&frame.body)) {
+        if (!group_.leads()) return std::nullopt;
+        wire::JoinReply refusal;
+        refusal.answer = wire::JoinReply::Answer::refused;
+        refusal.reason = "the group " + context_.options.group +
+                         " admits no release of Quorate before 0.4.0: upgrade this member";
+        refusal.nonce = request->nonce;
+        sender_.send(from.sender, request->self.endpoint, std::move(refusal));
+    }
+    return std::nullopt;
+}
+
+std::optional<std::string> OlderPeers::take_reply(const wire::Header& from,
+                                                  const wire::HelloReply& reply) {
+    const wire::Standing& theirs = reply.standing;
+    const bool works = theirs.incarnation ? theirs.quorum && theirs.leader : theirs.company;
+    if (!works || !is_starting() || context_.life.is_leaving()) return std::nullopt;
+    if (group_.machine) {
+        if (from.incarnation != group_.incarnation() || !is_below_level()) return std::nullopt;
+    } else {
+        // The sender's group may be a stray that has merely replied first.
+        const Nanos now = context_.now();
+        if (found_.until < now) found_.since = now;
+        found_.incarnation = theirs.incarnation;
+        found_.until = now + context_.timing().peer_timeout;
+        if (knows_other_incarnation() || now < found_.since + context_.timing().election_max)
+            return std::nullopt;
+    }
+    return "the group " + context_.options.group + " is running, and its member " +
+           describe_older(reply.self) + ", which this release cannot work with. " + update_advice +
+           ". This member's data directory, if any, still works with its former release";
+}
+
+bool OlderPeers::is_starting() const {
+    return context_.is_leaderless() ? !discovery_.had_company() : !context_.life.was_admitted();
+}
+
+bool OlderPeers::is_below_level() const {
+    return group_.machine && group_.machine->level() < context_.options.level;
+}
+
+/// Returns whether a current peer is in an incarnation that the older member cannot belong to.
+bool OlderPeers::knows_other_incarnation() const {
+    return std::ranges::any_of(peers_.all(), [this](const auto& each) {
+        const wire::Standing& theirs = each.second.standing;
+        return answers(context_, peers_, each.second) && theirs.incarnation &&
+               (theirs.incarnation != found_.incarnation || theirs.level >= context_.options.level);
+    });
+}
+
+bool OlderPeers::delays_start() const {
+    if (!is_starting()) return false;
+    const Nanos now = context_.now();
+    if (now < found_.until && !knows_other_incarnation()) return true;
+    // A leader of 0.4.0 keeps older members below level 7, and only their own replies reveal them.
+    const auto is_in_lower_group = [this](const auto& each) {
+        const wire::Standing& theirs = each.second.standing;
+        return theirs.quorum && theirs.level < context_.options.level;
+    };
+    const auto is_awaited = [&](const auto& each) {
+        const auto& [endpoint, target] = each;
+        return !target.answered && endpoint != sender_.own_endpoint() &&
+               now < target.added_at + context_.timing().election_min;
+    };
+    const bool may_have_older =
+        group_.machine
+            ? is_below_level() && context_.run > 1
+            : !joining_.is_under_way() && std::ranges::any_of(peers_.all(), is_in_lower_group);
+    return may_have_older && std::ranges::any_of(peers_.targets(), is_awaited);
+}
+
+/// Returns whether `id` has announced this member's level since it started, and queries it if not.
+bool OlderPeers::has_announced(MemberId id) {
+    if (peers_.level_of(id) >= context_.options.level) return true;
+    discovery_.verify(sender_.endpoint_of(id));
+    return false;
+}
+
+bool OlderPeers::may_hear(MemberId id) {
+    return !is_below_level() || (has_announced(id) && !delays_start());
+}
+
+/// An older process would skip the entry that raises the level, and misapply the later ones. Absent
+/// voters were not checked when the level was raised, so a leader checks each one that returns.
+bool OlderPeers::may_send_to(MemberId id) {
+    if (peers_.is_older(id)) return false;
+    if (!group_.leads()) return may_hear(id);
+    const bool was_checked = !is_below_level() && peers_.is_present(id) &&
+                             (group_.has(id) || group_.raft->match_index(id) > 0);
+    return was_checked || has_announced(id);
+}
+
+}  // namespace quorate::group
