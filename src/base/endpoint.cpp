@@ -1,9 +1,9 @@
 #include "base/endpoint.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "support/address_lookup.h"
+#include "support/number.h"
 #include "support/safe_text.h"
 
 namespace quorate::base {
@@ -51,11 +51,9 @@ std::string HostPort::text() const {
 std::optional<HostPort> parse_host_port(std::string_view text) {
     const auto parts = split(text);
     if (!parts || !is_host(parts->host, parts->bracketed)) return std::nullopt;
-    HostPort result{std::string(parts->host), 0};
-    const char* end = parts->port.data() + parts->port.size();
-    const auto [stop, error] = std::from_chars(parts->port.data(), end, result.port);
-    if (error != std::errc() || stop != end) return std::nullopt;
-    return result;
+    const auto port = support::parse_number<std::uint16_t>(parts->port);
+    if (!port) return std::nullopt;
+    return HostPort{std::string(parts->host), *port};
 }
 
 std::optional<HostPort> parse_partial_address(const std::string& part) {

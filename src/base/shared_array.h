@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <memory>
+#include <string_view>
 #include <type_traits>
 
 #include "base/recycling.h"
+#include "quorate/events.h"
 
 namespace quorate::base {
 
@@ -44,6 +46,14 @@ std::shared_ptr<T[]> shared_array_for_overwrite(std::size_t count) {
 #else
     return adopt_array(allocator.allocate(count), count, allocator);
 #endif
+}
+
+/// Returns a copy of `bytes`, allocated from the memory pool (recycling.h).
+inline Payload copy_of(std::string_view bytes) {
+    if (bytes.empty()) return {};
+    auto owner = shared_array_for_overwrite<char>(bytes.size());
+    const std::string_view view(owner.get(), bytes.copy(owner.get(), bytes.size()));
+    return {view, std::move(owner)};
 }
 
 }  // namespace quorate::base

@@ -12,8 +12,8 @@ namespace quorate::base {
 struct Start {
     /// How many times the member has started, including this start; 0 if it has no data directory.
     std::uint64_t run = 0;
-    /// A random number that identifies this start. It is 0 if the member is volatile, or runs a
-    /// version of Quorate below protocol level 6.
+    /// A random number that identifies this start. It is 0 if the member is volatile, and in
+    /// records from before protocol level 6.
     std::uint32_t token = 0;
     bool operator==(const Start&) const = default;
 };

@@ -3,6 +3,8 @@
 
 #include "channel/channel.h"
 
+#include "base/shared_array.h"
+
 namespace quorate::channel {
 
 namespace {
@@ -53,7 +55,7 @@ bool Channel::receive_packet(std::string_view bytes, Nanos now) {
         return true;
     if (incoming_.stream_lags && is_spare_copy(*packet)) return true;
     if (packet->is_ahead) {
-        carrier_.deliver(copy_of(packet->data));
+        carrier_.deliver(base::copy_of(packet->data));
     } else if (!packet->data.empty() &&
                !incoming_.reassembly.add_bytes(packet->position, packet->data, carrier_)) {
         return true;

@@ -12,18 +12,12 @@ namespace {
 constexpr std::size_t max_early_pieces = 512;
 }  // namespace
 
-Payload copy_of(std::string_view bytes) {
-    if (bytes.empty()) return {};
-    auto owner = base::shared_array_for_overwrite<char>(bytes.size());
-    const std::string_view view(owner.get(), bytes.copy(owner.get(), bytes.size()));
-    return {view, std::move(owner)};
-}
-
 bool Reassembly::add_bytes(Position position, std::string_view bytes, Carrier& carrier) {
     if (position > delivered_ + receive_window) return false;
     if (position > contiguous_end()) {
         if (early_.size() >= max_early_pieces) return false;
-        if (Payload& piece = early_[position]; piece.size() < bytes.size()) piece = copy_of(bytes);
+        if (Payload& piece = early_[position]; piece.size() < bytes.size())
+            piece = base::copy_of(bytes);
         return true;
     }
     append(position, bytes);
@@ -71,7 +65,7 @@ void Reassembly::deliver_complete_frames(Carrier& carrier) {
         const std::size_t size = static_cast<unsigned char>(rest[0]) |
                                  std::size_t{static_cast<unsigned char>(rest[1])} << 8;
         if (rest.size() < length_bytes + size) break;
-        carrier.deliver(copy_of(rest.substr(length_bytes, size)));
+        carrier.deliver(base::copy_of(rest.substr(length_bytes, size)));
         rest.remove_prefix(length_bytes + size);
     }
     advance_to(contiguous_end() - rest.size());

@@ -6,9 +6,6 @@
 
 namespace quorate::channel {
 
-/// Returns a copy of `bytes`, allocated from the memory pool (base/recycling.h).
-Payload copy_of(std::string_view bytes);
-
 class Reassembly {
 public:
     Position delivered() const { return delivered_; }

@@ -1,7 +1,6 @@
 #include "storage/block_reader.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "base/shared_array.h"
 
@@ -10,10 +9,6 @@ namespace quorate::storage {
 Error damage_at(std::uint64_t file, std::uint64_t offset, const std::string& why) {
     return {ErrorCode::unusable_data, name_of(FileKind::log, file) + " is damaged at byte " +
                                           std::to_string(offset) + ": " + why};
-}
-
-Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint64_t number) {
-    return open(folder, owner, number, std::numeric_limits<std::size_t>::max());
 }
 
 Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint64_t number,

@@ -20,8 +20,9 @@ class BlockReader {
 public:
     /// Reads segment `number` into memory. Returns unusable_data if the segment is unreadable, has
     /// an invalid file header, is shorter than the size stored in that header, or does not belong
-    /// to `owner`.
-    static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number);
+    /// to `owner`. Reads `at_most` bytes.
+    static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number,
+                                    std::size_t at_most = SIZE_MAX);
     /// Summary of a segment: the number of its first block, the log state at the end of the
     /// preceding segments, and the segment's size.
     struct Beginning {
@@ -47,8 +48,6 @@ public:
     std::uint64_t file_bytes() const { return file_bytes_; }
 
 private:
-    static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number,
-                                    std::size_t at_most);
     /// Returns true if the file header, or a valid block at or after offset(), records that block
     /// `number` was synced.
     bool is_recorded_as_synced(std::uint64_t number) const;

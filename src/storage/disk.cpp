@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "io/monotonic_clock.h"
 #include "io/timespec.h"
 #include "storage/write_progress.h"
 
@@ -12,12 +13,8 @@ namespace {
 /// The delay before retrying an operation that failed for lack of disk space or descriptors.
 constexpr auto pause = std::chrono::milliseconds(250);
 
-base::Nanos monotonic_now() {
-    return std::chrono::steady_clock::now().time_since_epoch();
-}
-
 timespec deadline_after(base::Nanos delay) {
-    return io::to_timespec(monotonic_now() + delay);
+    return io::to_timespec(io::read_monotonic() + delay);
 }
 }  // namespace
 
@@ -27,7 +24,7 @@ Disk::Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, L
       log_writer_(*folder_, owner, seed, std::move(log_state), limits, std::move(set_aside)),
       mark_after_(limits.mark_after),
       check_every_(limits.check_every),
-      check_at_(check_every_ == base::Nanos{} ? base::never : monotonic_now() + check_every_),
+      check_at_(check_every_ == base::Nanos{} ? base::never : io::read_monotonic() + check_every_),
       wake_(std::move(wake)) {}
 
 Result<std::unique_ptr<Disk>> Disk::open(std::unique_ptr<Folder> folder, MemberId owner,
@@ -121,7 +118,7 @@ void Disk::work() {
     folder_->publish_confirmation(0);
     std::unique_lock lock(mutex_);
     while (outcome) {
-        if (const base::Nanos now = monotonic_now(); now >= check_at_) {
+        if (const base::Nanos now = io::read_monotonic(); now >= check_at_) {
             check_at_ = now + check_every_;
             lock.unlock();
             outcome = log_writer_.check_files();
@@ -168,7 +165,7 @@ void Disk::work() {
 void Disk::report_progress(std::unique_lock<io::Mutex>& lock, bool wrote_log) {
     bool is_written = wrote_log;
     if (!is_in_round(progress_)) {
-        const base::Nanos now = monotonic_now();
+        const base::Nanos now = io::read_monotonic();
         const bool is_due = now >= next_round_at_;
         if (!is_due && confirmed_ticket_ == 0) return;
         next_round_at_ = now + min_round_interval;

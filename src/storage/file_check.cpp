@@ -11,50 +11,42 @@ namespace quorate::storage {
 
 namespace {
 
-/// Records in a CheckedFile the range of entries that one segment contains.
-class LogCheck {
-public:
-    explicit LogCheck(CheckedFile& checked) : checked_(checked) {}
-
-    /// Processes the next block. Returns false if its content is malformed.
-    bool take(const Block& block, const std::shared_ptr<const void>& memory) {
-        const std::string_view content = block.content;
-        if (block.kind == Block::Kind::beginning) {
-            const auto before = LogEnd::read(content);
-            if (before) last_ = before->last;
-            return before.has_value();
-        }
-        if (block.kind == Block::Kind::truncation) last_ = word_at(content, 0) - 1;
-        if (block.kind == Block::Kind::base && word_at(content, 3) != 0) {
-            last_ = word_at(content, 1);
-        }
-        if (block.kind != Block::Kind::entries) return true;
-        for (EntryReader entries(content, memory); !entries.at_end();) {
-            const auto entry = entries.next();
-            if (!entry) return false;
-            ++last_;
-            checked_.first = checked_.first == 0 ? last_ : std::min(checked_.first, last_);
-            checked_.last = last_;
-            checked_.term = entry->term;
-        }
-        return true;
+/// Adds the entries of `block` to the range in `checked`, and advances `last`, the log's last
+/// index. Returns false if the block's content is malformed.
+bool note_entries(const Block& block, const std::shared_ptr<const void>& memory, raft::Index& last,
+                  CheckedFile& checked) {
+    const std::string_view content = block.content;
+    if (block.kind == Block::Kind::beginning) {
+        const auto before = LogEnd::read(content);
+        if (before) last = before->last;
+        return before.has_value();
     }
-
-private:
-    CheckedFile& checked_;
-    raft::Index last_ = 0;
-};
+    if (block.kind == Block::Kind::truncation) last = word_at(content, 0) - 1;
+    if (block.kind == Block::Kind::base && word_at(content, 3) != 0) {
+        last = word_at(content, 1);
+    }
+    if (block.kind != Block::Kind::entries) return true;
+    for (EntryReader entries(content, memory); !entries.at_end();) {
+        const auto entry = entries.next();
+        if (!entry) return false;
+        ++last;
+        checked.first = checked.first == 0 ? last : std::min(checked.first, last);
+        checked.last = last;
+        checked.term = entry->term;
+    }
+    return true;
+}
 
 /// Checks the blocks of segment `number`, and records its range of entries and any damage in
 /// `checked`. `end` is the number of the next segment's first block, or 0 if there is no readable
 /// next segment.
 void check_log(BlockReader& file, std::uint64_t number, std::uint64_t end, CheckedFile& checked) {
-    LogCheck log(checked);
+    raft::Index last = 0;
     while (end == 0 || file.number() < end) {
         const std::uint64_t at = file.offset();
         const auto block = file.next();
         if (!block && end == 0 && file.is_torn()) return;
-        if (!block || !log.take(*block, file.memory())) {
+        if (!block || !note_entries(*block, file.memory(), last, checked)) {
             checked.damage = damage_at(number, at, "the block is missing or corrupt");
             return;
         }

@@ -13,8 +13,7 @@ constexpr std::string_view spare_prefix = "spare-";
 
 bool is_whole(const std::string& name) {
     return name == metadata_name || name == manifest_name || name == only_joins ||
-           name == age_name || name == data_holders_name || number_in(name, FileKind::log) ||
-           number_in(name, FileKind::state);
+           name == age_name || name == data_holders_name || is_data_file(name);
 }
 
 }  // namespace
@@ -25,6 +24,10 @@ std::string unfinished_name(const std::string& name) {
 
 std::string spare_name(std::uint64_t file) {
     return std::string(spare_prefix) + std::to_string(file);
+}
+
+bool is_data_file(const std::string& name) {
+    return number_in(name, FileKind::log) || number_in(name, FileKind::state);
 }
 
 bool is_spare(const std::string& name) {

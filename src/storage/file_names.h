@@ -28,6 +28,8 @@ std::string unfinished_name(const std::string& name);
 /// former segment number, or 0 for a preallocated file that has never been used.
 std::string spare_name(std::uint64_t file);
 
+/// Returns true if `name` is a segment or a snapshot file.
+bool is_data_file(const std::string& name);
 /// Returns true if `name` is a spare segment, which is kept for reuse.
 bool is_spare(const std::string& name);
 /// Returns true if `name` is an incomplete temporary file. The next start removes such files.

@@ -51,11 +51,6 @@ std::optional<std::uint64_t> newer_format(const std::string& text) {
     return version;
 }
 
-/// Returns true if `name` is the name of a segment or a snapshot file.
-bool is_kept_data(const std::string& name) {
-    return number_in(name, FileKind::log) || number_in(name, FileKind::state);
-}
-
 }  // namespace
 
 Error unusable_directory(const std::string& path, const std::string& why) {
@@ -80,7 +75,7 @@ Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string&
     const auto has = [&](const char* name) { return is_among(name, *names); };
     if (!has(metadata_name)) {
         const bool recovered = has(beginning_name) || has(placing_name);
-        const bool kept = std::any_of(names->begin(), names->end(), is_kept_data);
+        const bool kept = std::any_of(names->begin(), names->end(), is_data_file);
         if (!recovered && !kept) return std::optional<Metadata>();
         // Check for an interrupted repair first, because a repair also moves aside the files that
         // an interrupted recovery left behind.

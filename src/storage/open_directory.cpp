@@ -66,7 +66,7 @@ Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
 /// log does not need.
 bool has_forbidden_leftover(const std::string& path, const LogState& log_state) {
     const auto is_forbidden = [&](const std::string& name) {
-        if (!number_in(name, FileKind::log) && !number_in(name, FileKind::state)) return false;
+        if (!is_data_file(name)) return false;
         const std::string file = path + '/' + name;
         const io::Descriptor opened([&] { return ::open(file.c_str(), O_RDWR | O_CLOEXEC); });
         return opened.get() < 0 && (errno == EACCES || errno == EPERM);

@@ -31,12 +31,6 @@ std::size_t bytes_of(const io::Command& command) {
         command);
 }
 
-Payload owned_copy_of(std::string_view bytes) {
-    auto block = base::shared_array_for_overwrite<char>(bytes.size());
-    const std::string_view copy(block.get(), bytes.copy(block.get(), bytes.size()));
-    return {copy, std::move(block)};
-}
-
 /// Copies the bytes that the component's side lends only until the outcome: an event or a frame may
 /// refer to them for longer. An ordered message is encoded before its outcome and needs no copy.
 void take_ownership(io::Command& command, std::string_view topic) {
@@ -48,7 +42,7 @@ void take_ownership(io::Command& command, std::string_view topic) {
             if constexpr (requires { each.data; } && !std::is_same_v<Kind, io::SendOrdered>) {
                 const std::size_t bytes = each.data.size();
                 if (!each.data.owner() && bytes > 0 && bytes <= preallocated_message_bytes) {
-                    each.data = owned_copy_of(each.data.view());
+                    each.data = base::copy_of(each.data.view());
                 }
             }
         },

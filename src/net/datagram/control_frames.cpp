@@ -7,7 +7,7 @@
 #include "base/endpoint.h"
 #include "base/little_endian.h"
 #include "base/recycling.h"
-#include "channel/reassembly.h"
+#include "base/shared_array.h"
 
 namespace quorate::net {
 
@@ -56,7 +56,7 @@ std::string_view group_of_control_frame(std::string_view frame) {
 Payload encode_marker(std::string_view group, channel::Position position) {
     base::RecyclingString frame = begin_control_frame(marker_prefix, group);
     append_le64(frame, position);
-    return channel::copy_of(frame);
+    return base::copy_of(frame);
 }
 
 std::optional<channel::Position> decode_marker(std::string_view frame) {

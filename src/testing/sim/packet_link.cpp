@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/shared_array.h"
 #include "testing/sim/packet_transport.h"
 
 namespace quorate::sim {
@@ -309,7 +310,7 @@ void PacketLink::stream_marker(channel::Position position) {
 void PacketLink::send_packet(std::size_t path, std::string_view packet) {
     if (!peer_has_our_offer_ || !network_.weather.passes_datagrams) return;
     const auto arrive = [&network = network_, from = owner_.life(), to = peer_,
-                         bytes = channel::copy_of(packet)] {
+                         bytes = base::copy_of(packet)] {
         PacketTransport* const transport = network.transport(to);
         if (transport == nullptr || transport->drops_datagrams()) return;
         transport->receive(from, [from, bytes](PacketLink& link) {
