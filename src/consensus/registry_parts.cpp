@@ -142,10 +142,6 @@ bool read_part(PartReader reader, const Payload& bytes, registry::Part& part) {
     return false;
 }
 
-const std::string& path_of(const registry::Part& part) {
-    return std::visit([](const auto& one) -> const std::string& { return one.path; }, part);
-}
-
 }  // namespace
 
 void write_parts(capnp::List<schema_log::RegistryPart>::Builder builder,

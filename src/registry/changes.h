@@ -67,6 +67,10 @@ struct SetStat {
 };
 using Part = std::variant<Check, Create, Set, SetAccess, Remove, SetStat>;
 
+inline const std::string& path_of(const Part& part) {
+    return std::visit([](const auto& one) -> const std::string& { return one.path; }, part);
+}
+
 /// Returns an operation that always fails, because no node has a negative version.
 inline Part impossible_part() {
     return Check{"/", -2};

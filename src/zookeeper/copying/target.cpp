@@ -79,13 +79,15 @@ void add_part(Operation operation, std::string_view body, std::string& parts) {
     writer.append(body);
 }
 
-/// Returns the first error in a multi response, or `ok`. If an operation fails, every result in the
-/// response has the type Operation::failed, but the results before that operation carry the code
+/// Returns `code`, or the first error in a multi response. If an operation of a multi fails, every
+/// result has the type Operation::failed, but the results before that operation carry the code
 /// `ok`.
-Code outcome_of_parts(RecordReader& reader) {
+Code outcome_of(Operation operation, Code code, RecordReader& reader) {
+    if (code != Code::ok || operation != Operation::several) return code;
     while (static_cast<Operation>(reader.number()) == Operation::failed && !reader.flag()) {
         reader.number();
-        if (const auto code = static_cast<Code>(reader.number()); code != Code::ok) return code;
+        code = static_cast<Code>(reader.number());
+        if (code != Code::ok) return code;
     }
     return Code::ok;
 }
@@ -358,8 +360,7 @@ Code Target::call(Operation operation, std::string_view body) {
     Code outcome = unanswered;
     if (sides_.failure) return outcome;
     sides_.to.link.ask(operation, body, [&](Code code, RecordReader& reader) {
-        outcome =
-            code == Code::ok && operation == Operation::several ? outcome_of_parts(reader) : code;
+        outcome = outcome_of(operation, code, reader);
     });
     sides_.await();
     return outcome;
@@ -369,8 +370,7 @@ void Target::change(Operation operation, std::string_view body, Callback callbac
                     Link::Repeat repeat) {
     if (options_.dry_run) return callback(Code::ok);
     const auto take = [operation, callback = std::move(callback)](Code code, RecordReader& reader) {
-        callback(code == Code::ok && operation == Operation::several ? outcome_of_parts(reader)
-                                                                     : code);
+        callback(outcome_of(operation, code, reader));
     };
     sides_.to.link.ask(operation, body, take, repeat);
 }

@@ -15,10 +15,6 @@ namespace {
 /// The maximum number of retries when other clients concurrently create or delete parent znodes.
 constexpr std::size_t most_tries = 20;
 
-const std::string& path_of_part(const registry::Part& part) {
-    return std::visit([](const auto& one) -> const std::string& { return one.path; }, part);
-}
-
 std::int64_t version_in(const registry::Part& part) {
     return std::visit(
         [](const auto& one) {
@@ -61,7 +57,7 @@ std::string message_for(ErrorCode code) {
 
 std::optional<Error> find_problem_in_part(const registry::Part& part) {
     const auto* create = std::get_if<registry::Create>(&part);
-    const std::string& path = path_of_part(part);
+    const std::string& path = path_of(part);
     // Append a sequence suffix before validating a sequential path. Without it, a path such as
     // "/queue/" would be rejected for its empty name.
     const bool numbered = create != nullptr && create->numbered;
@@ -100,7 +96,7 @@ std::optional<RequestDone> Change::find_refusal() const {
         if (parts_.size() > 1 && stands_alone(parts_[i])) {
             return refused(i,
                            {ErrorCode::bad_argument,
-                            path_of_part(parts_[i]) +
+                            path_of(parts_[i]) +
                                 ": on an ensemble, a container or expiring (TTL) node cannot be "
                                 "created together with other operations: create it in a separate "
                                 "request"});
@@ -139,7 +135,7 @@ std::vector<Operation> Change::operations(const registry::Tree& tree) const {
 bool Change::is_decided(std::span<const Operation> operations, const Answer& answer) {
     if (!answer.error) {
         if (!operations.back().is_parent) return true;
-        for (const Operation& each : operations) there_.insert(path_of_part(each.part));
+        for (const Operation& each : operations) there_.insert(path_of(each.part));
         return false;
     }
     const auto failed = std::find_if(answer.operations.begin(), answer.operations.end(),
@@ -149,7 +145,7 @@ bool Change::is_decided(std::span<const Operation> operations, const Answer& ans
     if (failed == answer.operations.end() || ++tries_ > most_tries) return true;
     const Operation& operation =
         operations[static_cast<std::size_t>(failed - answer.operations.begin())];
-    const std::string& path = path_of_part(operation.part);
+    const std::string& path = path_of(operation.part);
     const auto* create = std::get_if<registry::Create>(&operation.part);
     if (operation.is_parent && failed->error == ErrorCode::node_exists) {
         there_.insert(path);
@@ -180,7 +176,7 @@ RequestDone Change::outcome(std::span<const Operation> operations, const Answer&
             const auto& error = answer.operations[i].error;
             if (!error || error == ErrorCode::rolled_back) continue;
             return refused(operations[i].of,
-                           {*error, path_of_part(operations[i].part) + ": " + message_for(*error)});
+                           {*error, path_of(operations[i].part) + ": " + message_for(*error)});
         }
     }
     if (answer.error) {
@@ -195,7 +191,7 @@ RequestDone Change::outcome(std::span<const Operation> operations, const Answer&
         part.version = result.stat.version;
         part.created_at = result.stat.created_at;
         const registry::Node* node =
-            tree.find(result.path.empty() ? path_of_part(operations[i].part) : result.path);
+            tree.find(result.path.empty() ? path_of(operations[i].part) : result.path);
         if (part.created_at != 0 || node == nullptr) continue;
         part.version = node->version;
         part.created_at = node->created_at;

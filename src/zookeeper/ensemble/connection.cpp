@@ -337,7 +337,7 @@ void Connection::change_several(std::span<const Operation> operations, Call& cal
     std::deque<AccessVector> access;  // a deque, so that elements keep their addresses
     for (std::size_t i = 0; i < count; ++i) {
         const registry::Part& part = operations[i].part;
-        paths[i] = add_chroot(std::visit([](const auto& one) { return one.path; }, part));
+        paths[i] = add_chroot(path_of(part));
         const char* path = paths[i].c_str();
         if (const auto* create = std::get_if<registry::Create>(&part)) {
             // Leave room for a sequence suffix and the terminating null byte.

@@ -235,16 +235,12 @@ Operation opcode_in_multi(Operation operation) {
     return has_stat(operation) ? Operation::create_and_stat : operation;
 }
 
+}  // namespace
+
 void write_head(Operation operation, bool is_last, Code code, RecordWriter& writer) {
     writer.number(static_cast<std::int32_t>(operation));
     writer.flag(is_last);
     writer.number(static_cast<std::int32_t>(code));
-}
-
-}  // namespace
-
-std::string_view path_of(const registry::Part& part) {
-    return std::visit([](const auto& one) -> std::string_view { return one.path; }, part);
 }
 
 bool is_change(Operation operation) {
@@ -277,8 +273,7 @@ Changes read_changes(Operation operation, RecordReader& reader, const ClientRigh
 Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
                    const registry::Tree& tree, const VisibleTree& seen, RecordWriter& writer) {
     const auto more_children = [&](std::size_t part) -> std::size_t {
-        const std::string_view path = std::visit(
-            [](const auto& one) -> std::string_view { return one.path; }, changes.parts[part]);
+        const std::string_view path = path_of(changes.parts[part]);
         const registry::Node* node = seen.is_builtin(path) ? tree.find(path) : nullptr;
         return node != nullptr ? seen.builtin_children(*node, path) : 0;
     };

@@ -29,8 +29,9 @@ struct Changes {
     bool is_answered() const { return parts.empty(); }
 };
 
+/// Writes the header of one operation in a multi.
+void write_head(Operation operation, bool is_last, Code code, RecordWriter& writer);
 bool is_change(Operation operation);
-std::string_view path_of(const registry::Part& part);
 
 Changes read_changes(Operation operation, RecordReader& reader, const ClientRights& rights,
                      const VisibleTree& seen);

@@ -1,5 +1,7 @@
 #include "zookeeper/server/reads.h"
 
+#include "zookeeper/server/changes.h"
+
 namespace quorate::zookeeper {
 
 Code Reads::answer(Operation operation, RecordReader& reader, RecordWriter& writer) const {
@@ -136,11 +138,6 @@ Code Reads::who_am_i(RecordWriter& writer) const {
 }
 
 Code Reads::read_several(RecordReader& reader, RecordWriter& writer) const {
-    const auto write_head = [&](Operation operation, bool is_last, Code code) {
-        writer.number(static_cast<std::int32_t>(operation));
-        writer.flag(is_last);
-        writer.number(static_cast<std::int32_t>(code));
-    };
     while (true) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();
@@ -153,14 +150,14 @@ Code Reads::read_several(RecordReader& reader, RecordWriter& writer) const {
         RecordWriter part(answer);
         const Code code = this->answer(operation, reader, part);
         if (code == Code::unreadable) return code;
-        write_head(code == Code::ok ? operation : Operation::failed, false, code);
+        write_head(code == Code::ok ? operation : Operation::failed, false, code, writer);
         if (code == Code::ok) {
             writer.append(answer);
         } else {
             writer.number(static_cast<std::int32_t>(code));
         }
     }
-    write_head(Operation::failed, true, static_cast<Code>(-1));
+    write_head(Operation::failed, true, static_cast<Code>(-1), writer);
     return Code::ok;
 }
 
