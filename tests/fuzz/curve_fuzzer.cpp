@@ -13,7 +13,7 @@ namespace quorate::fuzz {
 namespace {
 
 using namespace std::string_literals;
-using Step = net::zmtp::Mechanism::Step;
+using Step = net::zmtp::Mechanism::State;
 
 constexpr std::string_view cipher_property = "X-Frame-Cipher";
 

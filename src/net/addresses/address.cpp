@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 
+#include <cerrno>
 #include <cstring>
 
 #include "support/address_lookup.h"
@@ -94,11 +95,26 @@ std::optional<SocketAddress> remote_address(int socket) {
     return ask_for_address(getpeername, socket);
 }
 
+Fd open_socket(int family, int type) {
+    return Fd([&] { return ::socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+}
+
+bool set_socket_option(int socket, int level, int option, int value) {
+    return setsockopt(socket, level, option, &value, sizeof value) == 0;
+}
+
+int connect_error(int socket) {
+    int error = 0;
+    socklen_t size = sizeof error;
+    if (getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size) != 0) return errno;
+    const auto local = local_address(socket);
+    return error == 0 && local && local == remote_address(socket) ? ECONNREFUSED : error;
+}
+
 void set_dscp(int socket, std::uint8_t dscp) {
-    const int traffic_class = dscp << 2;
     // An IPv6 socket uses the first option for IPv4 peers. An IPv4 socket rejects the second.
-    setsockopt(socket, IPPROTO_IP, IP_TOS, &traffic_class, sizeof traffic_class);
-    setsockopt(socket, IPPROTO_IPV6, IPV6_TCLASS, &traffic_class, sizeof traffic_class);
+    set_socket_option(socket, IPPROTO_IP, IP_TOS, dscp << 2);
+    set_socket_option(socket, IPPROTO_IPV6, IPV6_TCLASS, dscp << 2);
 }
 
 }  // namespace quorate::net

@@ -54,9 +54,17 @@ bool is_multicast(const SocketAddress& address);
 std::optional<SocketAddress> local_address(int socket);
 std::optional<SocketAddress> remote_address(int socket);
 
+using Fd = io::Descriptor;
+
+/// Opens a non-blocking socket. On failure, returns an empty Fd and sets errno.
+Fd open_socket(int family, int type);
+/// Sets an integer socket option. On failure, returns false and sets errno.
+bool set_socket_option(int socket, int level, int option, int value);
+/// Returns the errno value with which a non-blocking connect() has ended, or 0 for success. If a
+/// local port has no listener, TCP may connect the socket to itself, which counts as ECONNREFUSED.
+int connect_error(int socket);
+
 /// Marks the packets of an IPv4 or IPv6 socket with a differentiated services code point.
 void set_dscp(int socket, std::uint8_t dscp);
-
-using Fd = io::Descriptor;
 
 }  // namespace quorate::net

@@ -140,13 +140,13 @@ std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> adve
     if (own == advertised.end() || same_host(own->address, *by_default)) return std::nullopt;
     // If the advertised address has been removed from this host, every send from it would fail.
     // Detect that with a trial bind().
-    const Fd trial([&] { return ::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0); });
+    const Fd trial = open_socket(to.family(), SOCK_DGRAM);
     return bind_source(trial.get(), own->address) ? std::optional(own->address) : std::nullopt;
 }
 
 bool bind_source(int socket, const SocketAddress& source) {
-    const int on = 1;  // let connect() choose the port, as it does for an unbound socket
-    setsockopt(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
+    // Let connect() choose the port, as it does for an unbound socket.
+    set_socket_option(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
     return bind(socket, source.get(), source.length) == 0;
 }
 

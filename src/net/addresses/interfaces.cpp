@@ -59,9 +59,8 @@ std::string default_interface() {
 }
 
 std::optional<SocketAddress> own_address_towards(const SocketAddress& there) {
-    const Fd fd([&] { return ::socket(there.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0); });
-    const int one = 1;
-    setsockopt(fd.get(), SOL_SOCKET, SO_BROADCAST, &one, sizeof one);
+    const Fd fd = open_socket(there.family(), SOCK_DGRAM);
+    set_socket_option(fd.get(), SOL_SOCKET, SO_BROADCAST, 1);
     if (connect(fd.get(), there.get(), there.length) != 0) return std::nullopt;
     return local_address(fd.get());
 }

@@ -67,17 +67,13 @@ Result<Fd> listen_on(const std::string& listen, std::uint8_t dscp) {
 Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given, std::uint8_t dscp) {
     const auto address = find_own_address(where, given);
     if (!address) return address.error();
-    Fd socket(
-        [&] { return ::socket(address->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    Fd socket = open_socket(address->family(), SOCK_STREAM);
     if (!socket) return cannot_bind(given, errno);
-    const int on = 1;
-    const int off = 0;
-    setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    set_socket_option(socket.get(), SOL_SOCKET, SO_REUSEADDR, 1);
     if (dscp != 0) set_dscp(socket.get(), dscp);
     // Let a socket on the IPv6 wildcard accept IPv4 connections too.
-    if (address->family() == AF_INET6) {
-        setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    }
+    if (address->family() == AF_INET6)
+        set_socket_option(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
     if (bind(socket.get(), address->get(), address->length) != 0 ||
         ::listen(socket.get(), waiting_connections) != 0) {
         return cannot_bind(given, errno);

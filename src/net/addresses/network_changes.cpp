@@ -6,10 +6,7 @@
 
 namespace quorate::net {
 
-NetworkChanges::NetworkChanges()
-    : socket_([] {
-          return ::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
-      }) {
+NetworkChanges::NetworkChanges() : socket_(open_socket(AF_NETLINK, SOCK_RAW)) {
     sockaddr_nl wanted{};
     wanted.nl_family = AF_NETLINK;
     wanted.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR |

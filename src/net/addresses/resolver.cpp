@@ -157,8 +157,7 @@ void Resolver::ask(const std::string& host, Name& name) {
                 const std::lock_guard lock(shared->mutex);
                 shared->ended.emplace_back(host, std::move(addresses));
             }
-            const std::uint64_t one = 1;
-            [[maybe_unused]] const auto written = ::write(shared->wake.get(), &one, sizeof one);
+            eventfd_write(shared->wake.get(), 1);
         }).detach();
         name.asking = true;
         ++threads_;

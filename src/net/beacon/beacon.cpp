@@ -54,8 +54,7 @@ Beacon::Beacon(const BeaconPlace& place) : place_(place) {
 }
 
 bool Beacon::open() {
-    socket_ = Fd(
-        [&] { return ::socket(address_.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    socket_ = open_socket(address_.family(), SOCK_DGRAM);
     if (!socket_) {
         fail("open a socket", errno);
         return false;
@@ -110,7 +109,7 @@ bool Beacon::open() {
 }
 
 bool Beacon::set(int level, int option, int value) {
-    if (setsockopt(socket_.get(), level, option, &value, sizeof value) == 0) return true;
+    if (set_socket_option(socket_.get(), level, option, value)) return true;
     fail("set socket options", errno);
     return false;
 }

@@ -13,14 +13,6 @@ namespace {
 constexpr int datagram_buffer_bytes = 1 << 20;
 constexpr base::Nanos overflow_socket_life = std::chrono::milliseconds(10);
 
-Fd open_udp_socket(int family) {
-    return Fd([&] { return socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
-}
-
-void set_udp_option(const Fd& socket, int level, int option, int value) {
-    setsockopt(socket.get(), level, option, &value, sizeof value);
-}
-
 /// Stores `info` as the only control message of `header`, whose `msg_control` must be large enough.
 template <class Info>
 void set_packet_info(msghdr& header, int level, int type, const Info& info) {
@@ -54,16 +46,16 @@ Result<DatagramPort::Slot> DatagramPort::take_slot(int listener) {
                      "cannot use UDP port " + std::to_string(address.port()) + ": " + why};
     };
     if (index > UINT8_MAX) return failure("more than 256 groups share it");
-    Fd socket = open_udp_socket(address.family());
+    Fd socket = open_socket(address.family(), SOCK_DGRAM);
     if (!socket) return failure(std::strerror(errno));
-    if (address.family() == AF_INET6) set_udp_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-    set_udp_option(socket, SOL_SOCKET, SO_RCVBUF, datagram_buffer_bytes);
-    set_udp_option(socket, SOL_SOCKET, SO_SNDBUF, datagram_buffer_bytes);
+    if (address.family() == AF_INET6) set_socket_option(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    set_socket_option(socket.get(), SOL_SOCKET, SO_RCVBUF, datagram_buffer_bytes);
+    set_socket_option(socket.get(), SOL_SOCKET, SO_SNDBUF, datagram_buffer_bytes);
     // Set SO_REUSEPORT only when adding a second or later socket. The first bind() thus fails if
     // another program uses the port, instead of taking some of that program's datagrams.
     if (index > 0) {
-        set_udp_option(*sockets_.front(), SOL_SOCKET, SO_REUSEPORT, 1);
-        set_udp_option(socket, SOL_SOCKET, SO_REUSEPORT, 1);
+        set_socket_option(sockets_.front()->get(), SOL_SOCKET, SO_REUSEPORT, 1);
+        set_socket_option(socket.get(), SOL_SOCKET, SO_REUSEPORT, 1);
     }
     if (bind(socket.get(), address.get(), address.length) != 0)
         return failure(std::strerror(errno));
@@ -128,7 +120,7 @@ bool DatagramSocket::send_by_overflow(std::size_t at, base::Nanos now) {
     if (overflow_ && try_send()) return true;
     if (errno != EAGAIN || now < replace_overflow_at_) return false;
     replace_overflow_at_ = now + overflow_socket_life;
-    overflow_ = open_udp_socket(local_address(fd()).value_or(receivers_[at]).family());
+    overflow_ = open_socket(local_address(fd()).value_or(receivers_[at]).family(), SOCK_DGRAM);
     if (!overflow_) return false;
     set_dscp(overflow_.get(), dscp_);
     return try_send();

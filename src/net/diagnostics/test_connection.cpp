@@ -27,9 +27,7 @@ constexpr int longest_long_packet = 16'000;
 TestConnection::TestConnection(const std::vector<SocketAddress>& addresses, base::Nanos now)
     : due_(now + step_timeout) {
     for (const SocketAddress& address : addresses) {
-        Fd dial([&] {
-            return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        });
+        Fd dial = open_socket(address.family(), SOCK_STREAM);
         if (dial &&
             (connect(dial.get(), address.get(), address.length) == 0 || errno == EINPROGRESS)) {
             dials_.push_back(std::move(dial));
@@ -54,14 +52,11 @@ void TestConnection::await_connection(base::Nanos now) {
             under_way.push_back(std::move(dial));
             continue;
         }
-        int error = 0;
-        socklen_t size = sizeof error;
-        getsockopt(dial.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-        // If the port has no listener, a TCP socket can connect to itself. Treat that as a refusal.
-        if (error == 0 && local_address(dial.get()) != remote_address(dial.get())) {
+        const int error = connect_error(dial.get());
+        if (error == 0) {
             socket_ = std::move(dial);
         } else if (error_ != ECONNREFUSED) {
-            error_ = error == 0 ? ECONNREFUSED : error;
+            error_ = error;
         }
     }
     dials_ = std::move(under_way);

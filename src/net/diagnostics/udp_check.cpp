@@ -22,8 +22,7 @@ UdpCheck::UdpCheck(const MemberOptions& member, const std::string& endpoint) {
     const std::string host = listening_host(member.listen);
     auto address = host == "*" ? std::nullopt : numeric_address({host, port_});
     if (!address) address = numeric_address({"0.0.0.0", port_});
-    socket_ = Fd(
-        [&] { return ::socket(address->family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    socket_ = open_socket(address->family(), SOCK_DGRAM);
     if (!socket_ || bind(socket_.get(), address->get(), address->length) != 0)
         problem_ = std::generic_category().message(errno);
 }

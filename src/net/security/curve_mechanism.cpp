@@ -276,21 +276,21 @@ std::string CurveDialler::begin() {
            box(nothing, nonce_of(hello_purpose, number), server_, key_->ephemeral_secret_key());
 }
 
-zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& answer) {
+zmtp::Mechanism::State CurveDialler::take(std::string_view command, std::string& answer) {
     // Believe an ERROR only after WELCOME: until then, the listener has not proven its identity.
-    if (welcome_ && command.starts_with(error_command)) return Step::refused;
+    if (welcome_ && command.starts_with(error_command)) return State::refused;
     if (!welcome_) {
         welcome_ = take_welcome(command, answer);
-        return welcome_ ? Step::incomplete : Step::broken;
+        return welcome_ ? State::incomplete : State::broken;
     }
-    if (!command.starts_with(ready_command)) return Step::broken;
+    if (!command.starts_with(ready_command)) return State::broken;
     const auto properties = key_->unseal(ready_purpose, command.substr(ready_command.size()));
-    if (!properties || !zmtp::are_properties_of(*properties, false)) return Step::broken;
+    if (!properties || !zmtp::are_properties_of(*properties, false)) return State::broken;
     listener_has_channels = zmtp::announces_channels(*properties);
     const auto chosen = zmtp::property(*properties, cipher_property);
-    if (!chosen) return Step::whole;
+    if (!chosen) return State::whole;
     cipher_ = FrameCipher::to_seal(FrameCipher::choose(*chosen, ciphers_), key_->shared());
-    return cipher_ ? Step::whole : Step::broken;
+    return cipher_ ? State::whole : State::broken;
 }
 
 bool CurveDialler::take_welcome(std::string_view command, std::string& answer) {
@@ -344,8 +344,8 @@ void CurveDialler::end_seal(std::string& into) {
     sealed_bytes_ += into.size() - begun_at_;
 }
 
-zmtp::Mechanism::Step CurveListener::take(std::string_view command, std::string& answer) {
-    if (cookie_.empty()) return take_hello(command, answer) ? Step::incomplete : Step::broken;
+zmtp::Mechanism::State CurveListener::take(std::string_view command, std::string& answer) {
+    if (cookie_.empty()) return take_hello(command, answer) ? State::incomplete : State::broken;
     return take_initiate(command, answer);
 }
 
@@ -371,14 +371,14 @@ bool CurveListener::take_hello(std::string_view command, std::string& answer) {
     return true;
 }
 
-zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std::string& answer) {
-    if (!command.starts_with(initiate_command)) return Step::broken;
+zmtp::Mechanism::State CurveListener::take_initiate(std::string_view command, std::string& answer) {
+    if (!command.starts_with(initiate_command)) return State::broken;
     command.remove_prefix(initiate_command.size());
-    if (!command.starts_with(cookie_)) return Step::broken;
+    if (!command.starts_with(cookie_)) return State::broken;
     const auto plaintext = key_->unseal(initiate_purpose, command.substr(cookie_bytes));
     constexpr std::size_t vouch_at = key_bytes + drawn_bytes;
     constexpr std::size_t vouch_bytes = 2 * key_bytes + mac_bytes;
-    if (!plaintext || plaintext->size() < vouch_at + vouch_bytes) return Step::broken;
+    if (!plaintext || plaintext->size() < vouch_at + vouch_bytes) return State::broken;
     const std::string_view text = *plaintext;
     sender_ = key_in(text);
     const auto vouched = unbox(text.substr(vouch_at, vouch_bytes),
@@ -387,10 +387,10 @@ zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std
     std::string expected(text_of(peer_ephemeral_key_));
     expected += text_of(own_.public_key());
     const std::string_view properties = text.substr(vouch_at + vouch_bytes);
-    if (vouched != expected || !zmtp::are_properties_of(properties, true)) return Step::broken;
+    if (vouched != expected || !zmtp::are_properties_of(properties, true)) return State::broken;
     if (!lets_in_(sender_)) {
         answer = unauthorized_error;
-        return Step::refused;
+        return State::refused;
     }
     std::string own_properties = zmtp::properties_of(false, listener_has_channels);
     const auto theirs = zmtp::property(properties, cipher_property);
@@ -399,7 +399,7 @@ zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std
     if (cipher_) zmtp::put_property(own_properties, cipher_property, chosen);
     answer = ready_command;
     key_->seal(ready_purpose, own_properties, answer);
-    return Step::whole;
+    return State::whole;
 }
 
 }  // namespace quorate::net

@@ -83,7 +83,7 @@ public:
 
     std::string_view name() const override { return "CURVE"; }
     std::string begin() override;
-    Step take(std::string_view command, std::string& answer) override;
+    State take(std::string_view command, std::string& answer) override;
     bool seals() const override { return true; }
     void seal(std::string_view frame, std::string& into) override;
     void begin_seal(std::size_t frame_bytes, std::string& into) override;
@@ -117,7 +117,7 @@ public:
     std::string_view name() const override { return "CURVE"; }
     std::string filler() const override { return make_fingerprint(own_.public_key()); }
     std::string begin() override { return {}; }
-    Step take(std::string_view command, std::string& answer) override;
+    State take(std::string_view command, std::string& answer) override;
     bool seals() const override { return true; }
     std::optional<std::span<char>> unseal(std::span<char> bytes) override {
         return cipher_ ? cipher_->unseal_frame(bytes) : key_->unseal_frame(bytes);
@@ -131,7 +131,7 @@ public:
 
 private:
     bool take_hello(std::string_view command, std::string& answer);
-    Step take_initiate(std::string_view command, std::string& answer);
+    State take_initiate(std::string_view command, std::string& answer);
 
     const Curve& own_;
     const IsAuthorized lets_in_;

@@ -51,8 +51,7 @@ KeyWatch::KeyWatch(Fd stop) : stop_(std::move(stop)) {
 }
 
 KeyWatch::~KeyWatch() {
-    const std::uint64_t one = 1;
-    (void)!write(stop_.get(), &one, sizeof one);
+    eventfd_write(stop_.get(), 1);
     thread_.join();
 }
 

@@ -13,12 +13,12 @@ public:
     std::string begin() override {
         return std::string(ready) + zmtp::properties_of(dials_, listener_has_channels);
     }
-    Step take(std::string_view command, std::string& /*answer*/) override {
-        if (command.starts_with("\5ERROR")) return Step::refused;
-        if (!command.starts_with(ready)) return Step::incomplete;  // skip other commands
+    State take(std::string_view command, std::string& /*answer*/) override {
+        if (command.starts_with("\5ERROR")) return State::refused;
+        if (!command.starts_with(ready)) return State::incomplete;  // skip other commands
         command.remove_prefix(ready.size());
         if (dials_) listener_has_channels = zmtp::announces_channels(command);
-        return zmtp::are_properties_of(command, !dials_) ? Step::whole : Step::broken;
+        return zmtp::are_properties_of(command, !dials_) ? State::whole : State::broken;
     }
 
 private:

@@ -39,13 +39,11 @@ bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechani
                           const std::optional<SocketAddress>& source, std::uint8_t dscp,
                           std::optional<std::size_t> segment_limit) {
     hang_up();
-    Fd socket([&] { return ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    Fd socket = open_socket(to.family(), SOCK_STREAM);
     if (!socket) return false;
     if (dscp != 0) set_dscp(socket.get(), dscp);
-    if (segment_limit) {
-        const auto bytes = static_cast<int>(*segment_limit);
-        setsockopt(socket.get(), IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof bytes);
-    }
+    if (segment_limit)
+        set_socket_option(socket.get(), IPPROTO_TCP, TCP_MAXSEG, static_cast<int>(*segment_limit));
     if (source) bind_source(socket.get(), *source);
     take_over(std::move(socket), std::move(mechanism), now, timeout);
     // poll() reports the outcome, whether the connection succeeds or fails.
@@ -57,11 +55,10 @@ void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
                                base::Nanos now, base::Nanos timeout) {
     hang_up();
     socket_ = std::move(socket);
-    const int on = 1;
-    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    set_socket_option(socket_.get(), IPPROTO_TCP, TCP_NODELAY, 1);
     // Limit the unsent bytes in the kernel's buffer. They no longer appear in this stream's queue,
     // so they would delay heartbeats without the link counting as congested.
-    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
+    set_socket_option(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, most_unsent);
     handshake_.emplace(std::move(mechanism), zmtp::Handshake::Part::dials);
     state_ = State::dialling;
     due_ = now + timeout;
@@ -118,14 +115,9 @@ OutgoingStream::StreamEvent OutgoingStream::advance(short revents, base::Nanos n
 }
 
 OutgoingStream::StreamEvent OutgoingStream::connected(base::Nanos now) {
-    int error = 0;
-    socklen_t size = sizeof error;
-    getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error != 0) return give_up(StreamEvent::unanswered);
-    // SO_ERROR misses two failures. If connect() found no route, the socket has no peer address. If
-    // the destination is a local port with no listener, the socket may have connected to itself.
-    const auto other = remote_address(socket_.get());
-    if (!other || other == local_address(socket_.get())) return give_up(StreamEvent::unanswered);
+    // If connect() found no route, the socket has no error, but no peer address either.
+    if (connect_error(socket_.get()) != 0 || !remote_address(socket_.get()))
+        return give_up(StreamEvent::unanswered);
     send_handshake(handshake_->initial_bytes());
     state_ = State::opening;
     due_ = now + open_within;
@@ -174,7 +166,7 @@ void OutgoingStream::write(std::size_t most) {
 
 void OutgoingStream::write_before_close(std::size_t most) {
     const int unbounded = std::numeric_limits<int>::max();
-    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unbounded, sizeof unbounded);
+    set_socket_option(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, unbounded);
     paused_ = false;
     write(most);
 }

@@ -14,13 +14,6 @@ bool leads_nowhere(int error) {
     return error == ENETUNREACH || error == EAFNOSUPPORT || error == EADDRNOTAVAIL;
 }
 
-/// On loopback TCP may pick the very port that it dials, and then connects to itself: nobody
-/// listens.
-bool connected_to_itself(int fd) {
-    const auto local = local_address(fd);
-    return local && local == remote_address(fd);
-}
-
 }  // namespace
 
 void Prober::probe(const std::string& endpoint, base::Nanos now,
@@ -57,8 +50,7 @@ void Prober::dial(Probe& probe) {
 }
 
 void Prober::dial(Probe& probe, const SocketAddress& address) const {
-    Fd tried(
-        [&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    Fd tried = open_socket(address.family(), SOCK_STREAM);
     if (tried && dscp_ != 0) set_dscp(tried.get(), dscp_);
     // A firewall may refuse any other source address, and the peer would then seem dead.
     if (const auto source = tried ? choose_source(probe.sources, address) : std::nullopt)
@@ -67,15 +59,15 @@ void Prober::dial(Probe& probe, const SocketAddress& address) const {
     if (!done && tried && (errno == EINPROGRESS || errno == EINTR)) {
         probe.dials.push_back(std::move(tried));
     } else {
-        take(probe, done ? 0 : errno, tried.get());
+        take(probe, done ? connect_error(tried.get()) : errno);
     }
 }
 
 /// One address has answered.
-void Prober::take(Probe& probe, int error, int socket) {
-    if (error == 0 && !connected_to_itself(socket)) {
+void Prober::take(Probe& probe, int error) {
+    if (error == 0) {
         probe.answer = Answer::connected;
-    } else if (error == 0 || error == ECONNREFUSED) {
+    } else if (error == ECONNREFUSED) {
         probe.refused = true;
     } else if (!leads_nowhere(error) || !probe.further.empty()) {
         probe.doubtful = true;
@@ -107,10 +99,7 @@ void Prober::advance(Probe& probe, const pollfd* polled) {
             under_way.push_back(std::move(dial));
             continue;
         }
-        int error = 0;
-        socklen_t size = sizeof error;
-        if (getsockopt(dial.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-        take(probe, error, dial.get());
+        take(probe, connect_error(dial.get()));
     }
     probe.dials = std::move(under_way);
     conclude(probe);

@@ -58,7 +58,7 @@ private:
     void dial(Probe& probe);
     void dial(Probe& probe, const SocketAddress& address) const;
     static void advance(Probe& probe, const pollfd* polled);
-    static void take(Probe& probe, int error, int socket);
+    static void take(Probe& probe, int error);
     static void conclude(Probe& probe);
 
     Resolver& resolver_;

@@ -44,15 +44,12 @@ constexpr base::Nanos between_silence_checks = std::chrono::seconds(1);
 constexpr base::Nanos accept_again_after = std::chrono::milliseconds(100);
 
 void set_options(int socket) {
-    const auto set = [socket](int level, int option, int value) {
-        setsockopt(socket, level, option, &value, sizeof value);
-    };
-    set(IPPROTO_TCP, TCP_NODELAY, 1);
+    set_socket_option(socket, IPPROTO_TCP, TCP_NODELAY, 1);
     // TCP keepalive detects peers that vanish without closing the connection.
-    set(SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(IPPROTO_TCP, TCP_KEEPIDLE, 30);
-    set(IPPROTO_TCP, TCP_KEEPINTVL, 10);
-    set(IPPROTO_TCP, TCP_KEEPCNT, 3);
+    set_socket_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
+    set_socket_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, 30);
+    set_socket_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, 10);
+    set_socket_option(socket, IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
 /// Returns the group that `frame` names, or an empty string if it names none.

@@ -274,13 +274,11 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
 void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     link.follow_name_at = now + follow_again_after;
     std::vector<SocketAddress> addresses = resolver_.look_up(link.where);
-    for (SocketAddress& address : addresses) address = with_port(address, link.where.port);
     const std::size_t of_name = addresses.size();
     std::vector<std::size_t> paths(of_name, 0);
     for (std::size_t i = 0; i < link.further.size(); ++i) {
         const HostPort where = *base::parse_endpoint(link.further[i]);
-        for (const SocketAddress& address : resolver_.look_up(where))
-            addresses.push_back(with_port(address, where.port));
+        for (const SocketAddress& address : resolver_.look_up(where)) addresses.push_back(address);
         paths.resize(addresses.size(), i + 1);
     }
     if (addresses.empty()) return;
@@ -485,7 +483,7 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
         Link once;
         once.endpoint = endpoint;
         once.where = *where;
-        once.addresses = {with_port(address, where->port)};
+        once.addresses = {address};
         once.only_key = key;
         once.opened = now;
         once.give_up_at = now + closes_within;

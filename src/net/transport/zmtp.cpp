@@ -142,23 +142,6 @@ Handshake::State Handshake::take_greeting(std::string& answer) {
     return State::incomplete;
 }
 
-Handshake::State Handshake::take_command(std::string_view command, std::string& answer) {
-    std::string reply;
-    const Mechanism::Step step = mechanism_->take(command, reply);
-    if (!reply.empty()) put_command(answer, reply);
-    switch (step) {
-        case Mechanism::Step::incomplete:
-            return State::incomplete;
-        case Mechanism::Step::whole:
-            return State::whole;
-        case Mechanism::Step::refused:
-            return State::refused;
-        case Mechanism::Step::broken:
-            break;
-    }
-    return State::broken;
-}
-
 Handshake::State Handshake::take(std::string_view& bytes, std::string& answer) {
     while (!bytes.empty()) {
         const std::size_t taken = std::min(bytes.size(), wanted_ - heard_.size());
@@ -174,7 +157,10 @@ Handshake::State Handshake::take(std::string_view& bytes, std::string& answer) {
         if (!header) continue;
         if (!header->command || header->size > longest_command) return State::broken;
         if (heard_.size() < wanted_) continue;
-        const State state = take_command(std::string_view(heard_).substr(header->length), answer);
+        std::string reply;
+        const State state =
+            mechanism_->take(std::string_view(heard_).substr(header->length), reply);
+        if (!reply.empty()) put_command(answer, reply);
         if (state != State::incomplete) return state;
         heard_.clear();
         wanted_ = 1;

@@ -48,11 +48,13 @@ std::optional<std::string_view> property(std::string_view properties, std::strin
 /// The security mechanism of one connection. It performs the handshake and may then encrypt frames.
 class Mechanism {
 public:
-    enum class Step : std::uint8_t {
+    /// The state of a handshake.
+    enum class State : std::uint8_t {
         incomplete,
         whole,
-        refused,  ///< the listener does not authorize the dialler
-        broken,
+        other_mechanism,  ///< one side uses CURVE and the other plaintext
+        refused,          ///< the listener does not authorize the dialler
+        broken,           ///< the peer uses another protocol or ZMTP version, or sent invalid data
     };
     virtual ~Mechanism() = default;
     /// Returns the mechanism's name as it appears in the greeting.
@@ -62,7 +64,7 @@ public:
     /// Returns this side's first command, or an empty string if the peer sends the first command.
     virtual std::string begin() = 0;
     /// Handles a command from the peer, and stores the reply, if any, in `answer`.
-    virtual Step take(std::string_view command, std::string& answer) = 0;
+    virtual State take(std::string_view command, std::string& answer) = 0;
 
     /// Returns whether the mechanism encrypts frames.
     virtual bool seals() const { return false; }
@@ -95,13 +97,7 @@ public:
 /// up.
 class Handshake {
 public:
-    enum class State : std::uint8_t {
-        incomplete,
-        whole,
-        other_mechanism,  ///< one side uses CURVE and the other plaintext
-        refused,          ///< the listener does not authorize the dialler
-        broken,  ///< the peer uses another protocol or an old version, or sent invalid data
-    };
+    using State = Mechanism::State;
     enum class Part : std::uint8_t { dials, listens };
     Handshake(std::unique_ptr<Mechanism> mechanism, Part part)
         : mechanism_(std::move(mechanism)), part_(part) {}
@@ -120,7 +116,6 @@ public:
 
 private:
     State take_greeting(std::string& answer);
-    State take_command(std::string_view command, std::string& answer);
 
     std::unique_ptr<Mechanism> mechanism_;
     Part part_;

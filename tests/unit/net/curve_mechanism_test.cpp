@@ -9,7 +9,7 @@
 namespace quorate::net {
 namespace {
 
-using Step = zmtp::Mechanism::Step;
+using Step = zmtp::Mechanism::State;
 
 class Connected : public testing::Test {
 protected:
