@@ -247,8 +247,6 @@ inline bool is_of_the_roster(const Command& command) {
 Payload encode(const Command& command);
 /// Refers to the payload's bytes instead of copying data. Errors: bad_argument.
 Result<Command> decode(const Payload& bytes);
-/// Returns whether `bytes` is a RaiseLevel to level_of_pairs or above.
-bool is_adoption_of_level_7(const Payload& bytes);
 /// The same by Cap'n Proto alone, also where there is a shorter way (ordered_bytes.h).
 Payload encode_by_schema(const Command& command);
 Result<Command> decode_by_schema(const Payload& bytes);

@@ -15,15 +15,6 @@ bool is_tie_breaker(const MemberRecord& member) {
            0;
 }
 
-bool is_adoption_of_level_7(const Payload& bytes) {
-    // The entry has a few words. Decoding a longer command could allocate.
-    constexpr std::size_t max_bytes = 32;
-    if (bytes.size() > max_bytes) return false;
-    const Result<Command> command = decode(bytes);
-    const auto* raise = command ? std::get_if<RaiseLevel>(&*command) : nullptr;
-    return raise != nullptr && raise->level >= level_of_pairs;
-}
-
 const MemberRecord* StateMachine::find_member(MemberId id) const {
     const auto found = std::find_if(roster_.begin(), roster_.end(),
                                     [&](const MemberRecord& member) { return member.id == id; });

@@ -87,9 +87,6 @@ public:
         bool sets_aside = false;
         /// Replaces Stored::data_holders. The write's other fields are ignored.
         std::shared_ptr<const std::vector<DataHolder>> data_holders = {};
-        /// True if the write holds data of protocol level 7. The store first marks the directory,
-        /// so that a release without that level refuses it.
-        bool needs_level_7 = false;
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
     virtual void write(std::uint64_t number, Write write) = 0;

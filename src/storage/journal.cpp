@@ -10,7 +10,7 @@ namespace quorate::storage {
 namespace {
 
 /// Encodes an `applied` block: the applied index, optionally followed by the count and ids of
-/// `settled_actions`. The index must come first, because Quorate 0.1.0 reads only the first word.
+/// `settled_actions`.
 std::string content_of(const Applied& applied) {
     std::string content;
     put_word(content, applied.up_to);

@@ -1,6 +1,7 @@
 #include "storage/log_writer.h"
 
 #include <type_traits>
+#include <utility>
 
 #include "raft/log.h"
 #include "storage/file_names.h"
@@ -16,8 +17,9 @@ Result<> LogWriter::add(const io::LogStore::Write& write) {
         return journal_->log_state().is_frozen ? Done{}
                                                : write_data_holders(folder_, *write.data_holders);
     }
-    if (write.needs_level_7) {
-        if (auto marked = mark_as_level_7(folder_); !marked) return marked;
+    // Not in begin(): a member that finds older peers must leave its directory readable for them.
+    if ((write.received || !write.entries.empty()) && !std::exchange(has_current_format_, true)) {
+        if (auto updated = update_metadata_format(folder_); !updated) return updated;
     }
     if (write.incarnation) {
         if (auto recorded = journal_->record(write.incarnation); !recorded) return recorded;

@@ -78,6 +78,7 @@ private:
     std::shared_ptr<const raft::Snapshot> next_state_;
     std::optional<StateWriter> writer_;
     bool works_ahead_ = false;
+    bool has_current_format_ = false;
 };
 
 }  // namespace quorate::storage

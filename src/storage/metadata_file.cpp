@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 #include <sstream>
-#include <utility>
 
 #include "storage/blocks.h"
 #include "storage/recovery.h"
@@ -13,10 +12,11 @@ namespace quorate::storage {
 namespace {
 
 constexpr const char* first_words = "quorate format";
-constexpr std::uint64_t format_of_level_7 = format_version + 1;
+/// The format that the metadata file states, since release 0.4.0. It differs from format 1 only in
+/// this number, which makes the releases that cannot read protocol level 7 refuse the directory.
+constexpr std::uint64_t metadata_format = 2;
 
-std::string text_of(const Metadata& metadata) {
-    const std::uint64_t format = metadata.needs_level_7 ? format_of_level_7 : format_version;
+std::string text_of(const Metadata& metadata, std::uint64_t format = metadata_format) {
     return std::string(first_words) + ' ' + std::to_string(format) + "\ngroup " + metadata.group +
            "\nid " + metadata.owner.hex() + '\n';
 }
@@ -33,8 +33,7 @@ std::optional<Metadata> parse_metadata(const std::string& text) {
     const auto owner = MemberId::from_hex(id.substr(hex));
     if (!owner) return std::nullopt;
     Metadata metadata{group.substr(name), *owner};
-    metadata.needs_level_7 = text_of(metadata) != text;
-    if (text_of(metadata) != text) return std::nullopt;
+    if (text != text_of(metadata) && text != text_of(metadata, 1)) return std::nullopt;
     return metadata;
 }
 
@@ -45,9 +44,7 @@ std::optional<std::uint64_t> newer_format(const std::string& text) {
     std::string quorate, format;
     std::uint64_t version = 0;
     words >> quorate >> format >> version;
-    if (quorate + ' ' + format != first_words || version <= format_of_level_7) {
-        return std::nullopt;
-    }
+    if (quorate + ' ' + format != first_words || version <= metadata_format) return std::nullopt;
     return version;
 }
 
@@ -93,7 +90,7 @@ Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string&
     return unusable_directory(
         path, newer ? "it was written by a newer version of quorate (format " +
                           std::to_string(*newer) + "; this version supports format " +
-                          std::to_string(format_of_level_7) + ")"
+                          std::to_string(metadata_format) + ")"
                     : "the metadata file 'member' is damaged");
 }
 
@@ -112,12 +109,12 @@ Result<> write_metadata(Folder& folder, const Metadata& metadata) {
     return replace_file(folder, metadata_name, text_of(metadata));
 }
 
-Result<> mark_as_level_7(Folder& folder) {
+Result<> update_metadata_format(Folder& folder) {
     if (is_gone(folder, metadata_name)) return Done{};
     const auto text = read_file(folder, metadata_name);
     if (!text) return text.error();
-    std::optional<Metadata> metadata = parse_metadata(*text);
-    if (!metadata || std::exchange(metadata->needs_level_7, true)) return Done{};
+    const std::optional<Metadata> metadata = parse_metadata(*text);
+    if (!metadata || *text == text_of(*metadata)) return Done{};
     return write_metadata(folder, *metadata);
 }
 

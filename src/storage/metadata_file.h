@@ -14,9 +14,6 @@ namespace quorate::storage {
 struct Metadata {
     std::string group;  ///< the group's name; if empty, the next member to start fills it in
     MemberId owner;     ///< the directory's id, stored in every segment and snapshot header
-    /// True once the directory may hold data of protocol level 7. The file then states format 2,
-    /// which releases without that level refuse. All other files keep format 1.
-    bool needs_level_7 = false;
 };
 
 /// Returns an unusable_data error that names the data directory `path` and the reason `why`.
@@ -42,9 +39,8 @@ Result<> check_no_undo_pending(const Folder& folder, const std::string& path);
 /// snapshots or the files of an interrupted recovery, or if an undo was interrupted.
 Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path);
 Result<> write_metadata(Folder& folder, const Metadata& metadata);
-/// Sets Metadata::needs_level_7 in the metadata file. Does nothing if the file is missing or
-/// invalid.
-Result<> mark_as_level_7(Folder& folder);
+/// Rewrites a metadata file of format 1. Does nothing if the file is missing or invalid.
+Result<> update_metadata_format(Folder& folder);
 
 /// The result of find_metadata(). If the metadata file is damaged or missing, `damage` is set, the
 /// directory id comes from a segment or snapshot header, and the group name is empty.

@@ -442,8 +442,8 @@ Result<> RealFolder::check_not_replaced(const std::string& name) {
     return Error{ErrorCode::unusable_data, path_ + " was replaced by a copy"};
 }
 
-/// Unlocks bytes 1 to `progress` of the lock file. Byte 0 and all later bytes stay locked, so every
-/// version still finds the directory in use. A failure only makes a backup wait longer.
+/// Unlocks bytes 1 to `progress` of the lock file. Byte 0 and all later bytes stay locked, so the
+/// directory still counts as in use. A failure only makes a backup wait longer.
 void RealFolder::publish_progress(std::uint64_t progress) {
     struct flock gap = byte_range(F_UNLCK, 1, static_cast<off_t>(progress));
     (void)fcntl(lock_.get(), F_OFD_SETLK, &gap);

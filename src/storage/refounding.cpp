@@ -104,8 +104,7 @@ Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& mach
     return io::LogStore::Write{.self = self,
                                .hard_state = raft::HardState{term, {}},
                                .received = std::move(snapshot),
-                               .applied = last,
-                               .needs_level_7 = beginning.level() >= consensus::level_of_pairs};
+                               .applied = last};
 }
 
 }  // namespace quorate::storage

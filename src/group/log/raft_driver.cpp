@@ -46,18 +46,6 @@ bool is_reported_to_component(const consensus::Effect& effect) {
 /// How long before a crash an event may have been posted, and still be repeated after the restart.
 constexpr Nanos repeats_events_for = std::chrono::milliseconds(500);
 
-/// Returns whether `output` persists a snapshot of protocol level 7, or the entry that adopts it.
-bool adopts_level_7(const raft::Output& output) {
-    if (output.snapshot &&
-        codec::LoadedImage::in(*output.snapshot).machine().level() >= consensus::level_of_pairs)
-        return true;
-    for (const raft::Entry& entry : output.entries) {
-        if (entry.kind == raft::EntryKind::command && consensus::is_adoption_of_level_7(entry.data))
-            return true;
-    }
-    return false;
-}
-
 }  // namespace
 
 RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
@@ -291,14 +279,12 @@ void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
 
 // ---- disk writes ----
 
-void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation,
-                   std::uint16_t level) {
+void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation) {
     if (store_ == nullptr) return;
     store_->write(++number_, {.self = self,
                               .hard_state = raft::HardState{},
                               .received = raft_.log().snapshot(),
-                              .incarnation = incarnation,
-                              .needs_level_7 = level >= consensus::level_of_pairs});
+                              .incarnation = incarnation});
     raft_.begins_unsaved(now);
     waiting_.push_back({number_, raft_.log().last_index(), 0, {}});
 }
@@ -316,14 +302,12 @@ void Writes::add(base::Moment now, raft::Output& output) {
     if (persists) {
         const raft::Index applied_index =
             output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
-        const bool needs_level_7 = adopts_level_7(output);
         stored_applied_ = std::max(stored_applied_, applied_index);
         store_->write(++number_, {.hard_state = output.hard_state,
                                   .received = output.snapshot,
                                   .truncate_from = output.truncate_from,
                                   .entries = std::move(output.entries),
-                                  .applied = applied_index,
-                                  .needs_level_7 = needs_level_7});
+                                  .applied = applied_index});
     }
     waiting_.push_back({number_, output.last_persisting, raft_.term(),
                         std::exchange(output.send_after_persist, {})});

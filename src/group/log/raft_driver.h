@@ -40,9 +40,8 @@ public:
         : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
 
     /// Writes this member's id and the initial snapshot. Call it first after founding or joining an
-    /// incarnation, but not after recovering one from disk. `level` is the snapshot's protocol
-    /// level.
-    void begin(base::Moment now, MemberId self, IncarnationId incarnation, std::uint16_t level = 1);
+    /// incarnation, but not after recovering one from disk.
+    void begin(base::Moment now, MemberId self, IncarnationId incarnation);
 
     void add(base::Moment now, raft::Output& output);
     /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
@@ -130,9 +129,7 @@ public:
 
     /// Persists the initial state. Call it first after founding or joining an incarnation, but not
     /// after recovering one from disk.
-    void begin() {
-        writes_.begin(context_.time, context_.self, group_.incarnation(), group_.machine->level());
-    }
+    void begin() { writes_.begin(context_.time, context_.self, group_.incarnation()); }
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {

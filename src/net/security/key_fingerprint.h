@@ -15,7 +15,7 @@ namespace quorate::net {
 /// Returns a new fingerprint of `key`.
 std::string make_fingerprint(const base::PublicKey& key);
 /// Returns true if `filler` starts with a fingerprint of another key than `key`. Returns false if
-/// `filler` has no fingerprint, as from libzmq or a release before 0.4.0.
+/// `filler` has no fingerprint, as from libzmq.
 bool rules_out(std::string_view filler, const base::PublicKey& key);
 
 }  // namespace quorate::net

@@ -148,7 +148,7 @@ Result<KeyRing::Reading> KeyRing::read(base::Nanos now) const {
                                 "; the keys of unreadable files (" + std::to_string(count) +
                                 " in all) remain authorized until this member restarts");
     }
-    // A key in both places keeps its full rights, as in releases that ignore the subdirectory.
+    // A key in both places keeps its full rights.
     for (const bool read_only : {false, true}) {
         for (const auto& [name, file] : reading.files) {
             if (name.starts_with(readers_prefix) != read_only) continue;

@@ -236,11 +236,5 @@ TEST(Levels, Level7AppliesAlthoughTheRosterStatesAtMost6) {
     EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), level_of_pairs);
 }
 
-TEST(Levels, RecognisesTheEntryThatAdoptsLevel7) {
-    EXPECT_TRUE(is_adoption_of_level_7(encode(RaiseLevel{7})));
-    EXPECT_FALSE(is_adoption_of_level_7(encode(RaiseLevel{6})));
-    EXPECT_FALSE(is_adoption_of_level_7(encode(RaiseEpoch{7})));
-}
-
 }  // namespace
 }  // namespace quorate::consensus

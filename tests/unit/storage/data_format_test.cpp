@@ -224,6 +224,23 @@ TEST(DataFormat, RejectsANewerVersion) {
     EXPECT_FALSE(recover_data(newer.path));
 }
 
+TEST(DataFormat, RaisesTheFormatAtTheFirstWriteOfLogData) {
+    const Relabelled old([](std::string&) {});
+    const auto first_line = [&] {
+        std::string line;
+        std::getline(std::ifstream(old.path / metadata_name), line);
+        return line;
+    };
+    ASSERT_TRUE(old.open("plant.A"));
+    EXPECT_EQ(first_line(), "quorate format 1");
+    {
+        const auto opened = old.open("plant.A");
+        ASSERT_TRUE(opened);
+        opened->disk->write(1, {.received = state_of(GroupStory(3), 0)});
+    }
+    EXPECT_EQ(first_line(), "quorate format 2");
+}
+
 /// The mark of protocol level 7 changes only the metadata file.
 TEST(DataFormat, OpensADirectoryThatIsMarkedForLevel7) {
     const Relabelled marked([](std::string& label) { label[label.find('\n') - 1] = '2'; });

@@ -65,7 +65,8 @@ TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheNewestLevel) 
     here.announce(2);
     here.appender->take_early();
     ASSERT_EQ(here.length(), before + 2);
-    EXPECT_TRUE(consensus::is_adoption_of_level_7(here.known.raft->log().at(before + 1).data));
+    EXPECT_EQ(here.known.raft->log().at(before + 1).data.view(),
+              consensus::encode(consensus::RaiseLevel{consensus::newest_level}).view());
 }
 
 TEST(Appender, DoesNotAppendOrEncodeAVoteImmediately) {
