@@ -26,11 +26,13 @@ public:
     const InspectorOptions& options() const { return options_; }
     bool in_child() const { return fork_.in_child(); }
 
-    /// Makes sure that there is somebody to ask. After an error nothing was asked.
-    Result<> get_ready();
     Result<observe::QueryClient::Answer> ask(wire::Inspect question);
+    /// Sends a request that has an effect. If it gets no response, `doubt` ends the error message.
+    Result<RequestDone> order(wire::Inspect request, const char* doubt);
 
 private:
+    /// Makes sure that there is somebody to ask. After an error nothing was asked.
+    Result<> get_ready();
     Result<> find_member();
 
     const InspectorOptions options_;
@@ -162,32 +164,25 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
         {path, levels, enough_bytes});
 }
 
-Result<RequestDone> Inspector::change(const Transaction& parts) {
-    if (auto problem = registry::find_problem_in(parts.parts_->all)) return *problem;
-    if (auto ready = impl_->get_ready(); !ready) return ready.error();
-    auto answer = impl_->ask(
-        {.subject = wire::Inspect::Subject::change, .reply_to = {}, .parts = parts.parts_->all});
-    if (!answer) {
-        Error unknown = answer.error();
-        unknown.message += "; the change may still have been applied";
-        return unknown;
-    }
+Result<RequestDone> Inspector::Impl::order(wire::Inspect request, const char* doubt) {
+    if (auto ready = get_ready(); !ready) return ready.error();
+    auto answer = ask(std::move(request));
+    if (!answer) return Error{answer.error().code, answer.error().message + doubt};
     auto* done = std::get_if<RequestDone>(&answer->response.answer);
     if (done == nullptr) return wrong_answer();
     return std::move(*done);
 }
 
+Result<RequestDone> Inspector::change(const Transaction& parts) {
+    if (auto problem = registry::find_problem_in(parts.parts_->all)) return *problem;
+    return impl_->order(
+        {.subject = wire::Inspect::Subject::change, .reply_to = {}, .parts = parts.parts_->all},
+        "; the change may still have been applied");
+}
+
 Result<RequestDone> Inspector::continue_alone() {
-    if (auto ready = impl_->get_ready(); !ready) return ready.error();
-    auto answer = impl_->ask({.subject = wire::Inspect::Subject::continue_alone, .reply_to = {}});
-    if (!answer) {
-        Error unknown = answer.error();
-        unknown.message += "; the member may still have continued alone";
-        return unknown;
-    }
-    auto* done = std::get_if<RequestDone>(&answer->response.answer);
-    if (done == nullptr) return wrong_answer();
-    return std::move(*done);
+    return impl_->order({.subject = wire::Inspect::Subject::continue_alone, .reply_to = {}},
+                        "; the member may still have continued alone");
 }
 
 }  // namespace quorate

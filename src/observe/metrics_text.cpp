@@ -81,11 +81,9 @@ public:
 private:
     template <class Value>
     void plain(const char* name, const char* help, MetricType type, Value&& value_of) {
-        FamilyBuilder family(name, help, type);
-        for (const NamedMetrics& each : all_) {
-            family.add(each, static_cast<double>(value_of(each.metrics)));
-        }
-        families_.push_back(std::move(family).finish());
+        labelled(name, help, type, [&](FamilyBuilder& family, const NamedMetrics& of) {
+            family.add(of, static_cast<double>(value_of(of.metrics)));
+        });
     }
     const std::vector<NamedMetrics>& all_;
     std::vector<MetricFamily> families_;
