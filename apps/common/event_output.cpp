@@ -221,9 +221,7 @@ Json describe(const Refused&) {
 }
 
 std::int64_t monotonic_ns() {
-    timespec time{};
-    clock_gettime(CLOCK_MONOTONIC, &time);
-    return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
+    return Duration(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
 std::string wall_time() {

@@ -50,12 +50,8 @@ LineWriter::LineWriter(int fd) : fd_(fd), is_terminal_(isatty(fd) != 0) {
     // else writes to it. Where that is not permitted (after su(1)), it is used as it is.
     if (!is_terminal_) return;
     const std::string path = "/proc/self/fd/" + std::to_string(fd);
-    own_ = open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    if (own_ >= 0) fd_ = own_;
-}
-
-LineWriter::~LineWriter() {
-    if (own_ >= 0) close(own_);
+    own_ = Descriptor(open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    if (own_) fd_ = own_.get();
 }
 
 void LineWriter::add(const std::string& line) {

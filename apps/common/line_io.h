@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "apps/common/descriptor.h"
+
 namespace quorate::apps {
 
 /// Takes bytes, gives lines, which end with a line feed or with a carriage return and a line feed.
@@ -41,9 +43,6 @@ private:
 class LineWriter {
 public:
     explicit LineWriter(int fd);
-    ~LineWriter();
-    LineWriter(const LineWriter&) = delete;
-    LineWriter& operator=(const LineWriter&) = delete;
 
     /// Queues `line`, escaped if the descriptor is a terminal.
     void add(const std::string& line);
@@ -74,7 +73,7 @@ public:
 private:
     bool wait_writable(int milliseconds) const;
 
-    int own_ = -1;  ///< opened here, to be closed
+    Descriptor own_;  ///< opened here
     int fd_;
     const bool is_terminal_;
     std::string buffer_;

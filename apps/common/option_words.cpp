@@ -1,5 +1,6 @@
 #include "apps/common/option_words.h"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <cstddef>
 #include <string_view>
 
@@ -72,12 +73,7 @@ constexpr Name names[] = {
 }  // namespace
 
 std::string translate_option_names(std::string message) {
-    for (const Name& name : names) {
-        for (std::size_t at = 0; (at = message.find(name.in_library, at)) != std::string::npos;) {
-            message.replace(at, name.in_library.size(), name.here);
-            at += name.here.size();
-        }
-    }
+    for (const Name& name : names) boost::replace_all(message, name.in_library, name.here);
     return message;
 }
 

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/common/descriptor.h"
 #include "apps/common/event_output.h"
 #include "apps/common/line_io.h"
 #include "apps/common/screen.h"
@@ -34,7 +35,7 @@ public:
 
     const std::string& name() const { return name_; }
     /// Returns the descriptor to poll before calling read().
-    int output() const { return output_; }
+    int output() const { return output_.get(); }
     /// Reads the available output of the process, and returns the new events.
     std::vector<Json> read();
     /// Returns all events in the order printed. Each event has this member's name in `member`.
@@ -59,8 +60,8 @@ public:
 private:
     const std::string name_;
     pid_t pid_ = -1;
-    int input_ = -1;
-    int output_ = -1;
+    Descriptor input_;
+    Descriptor output_;
     LineSplitter lines_;
     std::vector<Json> events_;
     std::string command_;

@@ -1,15 +1,15 @@
 // Starts a demo member as a child process, sends it commands and reads its events.
 #include "apps/demo/demo.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <system_error>
+#include <utility>
+
+#include "apps/run/processes.h"
 
 namespace quorate::apps {
 
@@ -21,28 +21,20 @@ DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& 
     for (std::string& word : words) argv.push_back(word.data());
     argv.push_back(nullptr);
 
-    int input[2];
-    int output[2];
-    if (pipe2(input, O_CLOEXEC) != 0 || pipe2(output, O_CLOEXEC) != 0) {
-        throw std::system_error(errno, std::generic_category(),
-                                "cannot create a pipe for a member");
-    }
-    pid_ = fork();
+    PipeEnds input;
+    PipeEnds output;
+    pid_ = or_throw(fork(), "cannot start a member process");
     if (pid_ == 0) {
         // Have the kernel kill this member when the demo dies. If the demo has already died, the
         // member sees end of input instead, and leaves the group.
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        dup2(input[0], STDIN_FILENO);
-        dup2(output[1], STDOUT_FILENO);
+        dup2(input.read.get(), STDIN_FILENO);
+        dup2(output.write.get(), STDOUT_FILENO);
         execv("/proc/self/exe", argv.data());
         _exit(127);
     }
-    if (pid_ < 0)
-        throw std::system_error(errno, std::generic_category(), "cannot start a member process");
-    close(input[0]);
-    close(output[1]);
-    input_ = input[1];
-    output_ = output[0];
+    input_ = std::move(input.write);
+    output_ = std::move(output.read);
 }
 
 DemoMember::~DemoMember() {
@@ -50,13 +42,11 @@ DemoMember::~DemoMember() {
         kill();
         waitpid(pid_, nullptr, 0);
     }
-    close(input_);
-    close(output_);
 }
 
 std::vector<Json> DemoMember::read() {
     char bytes[64 * 1024];
-    const ssize_t size = ::read(output_, bytes, sizeof bytes);
+    const ssize_t size = ::read(output_.get(), bytes, sizeof bytes);
     if (size == 0) {
         int status = 0;
         waitpid(pid_, &status, 0);
@@ -89,7 +79,7 @@ void DemoMember::command(const std::string& line) {
     // The result can be ignored. A write this short to a pipe is atomic, and it fails only if the
     // process has exited, which read() detects.
     const std::string text = line + '\n';
-    (void)!write(input_, text.data(), text.size());
+    (void)!write(input_.get(), text.data(), text.size());
 }
 
 void DemoMember::kill() {

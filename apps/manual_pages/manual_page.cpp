@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/join.hpp>
 #include <sstream>
 
 #include "apps/common/option_values.h"
@@ -47,10 +48,7 @@ std::string begin_page(const std::string& title, std::string_view summary) {
 std::string value_of(const po::option_description& option) {
     if (option.semantic()->max_tokens() == 0) return "";
     if (option.format_parameter() == "FILE") return "FILE";
-    std::string choices;
-    for (const std::string& word : choices_of(option.long_name())) {
-        choices += (choices.empty() ? "" : "|") + word;
-    }
+    const std::string choices = boost::join(choices_of(option.long_name()), "|");
     return choices.empty() ? "VALUE" : choices;
 }
 

@@ -18,12 +18,6 @@ Json names_of(const Node& node) {
     return names;
 }
 
-Json list_of(const std::vector<std::string_view>& names) {
-    Json list = Json::array();
-    for (const std::string_view name : names) list.push_back(std::string(name));
-    return list;
-}
-
 Json describe(const Change& change, bool only_changes) {
     Json fields{{"event", "node"},
                 {"path", std::string(change.path)},
@@ -31,8 +25,8 @@ Json describe(const Change& change, bool only_changes) {
                 {"data", describe_bytes(change.node.data())},
                 {"version", change.node.version()}};
     if (!only_changes) fields["children"] = names_of(change.node);
-    fields["joined"] = list_of(change.joined);
-    fields["left"] = list_of(change.left);
+    fields["joined"] = change.joined;
+    fields["left"] = change.left;
     return fields;
 }
 

@@ -78,11 +78,6 @@ ServiceManager::ServiceManager() {
     if (problem_.empty()) start_watchdog();
 }
 
-ServiceManager::~ServiceManager() {
-    if (socket_ >= 0) close(socket_);
-    if (timer_ >= 0) close(timer_);
-}
-
 void ServiceManager::connect(const std::string& address) {
     sockaddr_un to{};
     to.sun_family = AF_UNIX;
@@ -95,8 +90,8 @@ void ServiceManager::connect(const std::string& address) {
     // A leading @ denotes an abstract socket address, which begins with a NUL byte.
     if (to.sun_path[0] == '@') to.sun_path[0] = '\0';
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address.size());
-    socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (socket_ < 0 || ::connect(socket_, reinterpret_cast<const sockaddr*>(&to), size) != 0) {
+    socket_ = Descriptor(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!socket_ || ::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&to), size) != 0) {
         problem_ = "cannot connect to the service manager at NOTIFY_SOCKET " + address + ": " +
                    std::generic_category().message(errno);
     }
@@ -113,8 +108,8 @@ void ServiceManager::start_watchdog() {
     const timespec interval{static_cast<time_t>(half / 1'000'000),
                             static_cast<long>(half % 1'000'000 * 1000)};
     const itimerspec both{interval, interval};
-    timer_ = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-    if (timer_ < 0 || timerfd_settime(timer_, 0, &both, nullptr) != 0) {
+    timer_ = Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
+    if (!timer_ || timerfd_settime(timer_.get(), 0, &both, nullptr) != 0) {
         problem_ = "cannot start the timer for the service manager's watchdog: " +
                    std::generic_category().message(errno);
     }
@@ -127,7 +122,7 @@ void ServiceManager::notice(const Group& group, const Event& event) {
 }
 
 void ServiceManager::report(const Groups& groups, bool leaving) {
-    if (socket_ < 0 || !problem_.empty()) return;
+    if (!socket_ || !problem_.empty()) return;
     if (changed_ && !leaving) {
         std::string status;
         bool all_joined = true;
@@ -145,11 +140,11 @@ void ServiceManager::report(const Groups& groups, bool leaving) {
 }
 
 void ServiceManager::extend_timeout(Duration time) const {
-    if (socket_ >= 0) send("EXTEND_TIMEOUT_USEC=" + std::to_string(time.count() / 1000) + '\n');
+    if (socket_) send("EXTEND_TIMEOUT_USEC=" + std::to_string(time.count() / 1000) + '\n');
 }
 
 void ServiceManager::report_ready(const std::string& status, bool leaving) {
-    if (socket_ < 0 || !problem_.empty()) return;
+    if (!socket_ || !problem_.empty()) return;
     ready_ = true;
     if (!status.empty()) status_ = "STATUS=" + cut(status) + '\n';
     send_changes(leaving);
@@ -172,7 +167,7 @@ void ServiceManager::report_alive(const Groups& groups) {
 
 void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
     std::uint64_t expirations = 0;
-    (void)!::read(timer_, &expirations, sizeof expirations);
+    (void)!::read(timer_.get(), &expirations, sizeof expirations);
     bool all_live = true;
     for (const Group* group : groups) {
         // `turns` counts how often the group's worker thread has woken up for a timer, which
@@ -185,7 +180,7 @@ void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
 }
 
 bool ServiceManager::send(const std::string& state) const {
-    const ssize_t sent = ::send(socket_, state.data(), state.size(), MSG_NOSIGNAL);
+    const ssize_t sent = ::send(socket_.get(), state.data(), state.size(), MSG_NOSIGNAL);
     // Return false only for a temporary error, which is worth a retry. Any other error means that
     // the service manager is gone, so the notification counts as sent.
     return sent >= 0 || (errno != EAGAIN && errno != EINTR && errno != ENOBUFS);

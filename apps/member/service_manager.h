@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/common/descriptor.h"
 #include "apps/member/group_session.h"
 
 namespace quorate::apps {
@@ -29,9 +30,6 @@ class ServiceManager {
 public:
     /// Reads NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID from the environment.
     ServiceManager();
-    ~ServiceManager();
-    ServiceManager(const ServiceManager&) = delete;
-    ServiceManager& operator=(const ServiceManager&) = delete;
 
     /// Returns the error message if the notification socket or the watchdog timer could not be set
     /// up, and an empty string otherwise.
@@ -58,10 +56,10 @@ public:
     void report_ready(const std::string& status, bool leaving);
 
     /// Returns the socket to poll for writability while a notification is unsent, and -1 otherwise.
-    int waits_for() const { return sent_ == wanted_ ? -1 : socket_; }
+    int waits_for() const { return sent_ == wanted_ ? -1 : socket_.get(); }
     /// Returns a timer descriptor that is readable when a keep-alive is due, or -1 if there is no
     /// watchdog.
-    int watchdog() const { return timer_; }
+    int watchdog() const { return timer_.get(); }
     /// Clears the watchdog() timer and sends a keep-alive (WATCHDOG=1), unless a group's worker
     /// thread is stuck. Groups that the member is leaving are not checked.
     void report_alive(const Groups& groups);
@@ -75,8 +73,8 @@ private:
     void send_changes(bool leaving);
     bool send(const std::string& state) const;
 
-    int socket_ = -1;
-    int timer_ = -1;
+    Descriptor socket_;
+    Descriptor timer_;
     std::string problem_;
     std::string keep_alive_ = "WATCHDOG=1\n";
     bool ready_ = false;

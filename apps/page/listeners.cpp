@@ -4,11 +4,11 @@
 #include <strings.h>
 
 #include <cerrno>
-#include <charconv>
 #include <system_error>
 
 #include "apps/common/encoding.h"
 #include "support/address_lookup.h"
+#include "support/number.h"
 
 namespace quorate::apps::page {
 
@@ -78,17 +78,16 @@ bool is_loopback(const std::string& host) {
 Result<Listeners> listen_on(const std::string& address) {
     Listeners all;
     const std::size_t colon = address.rfind(':');
-    const std::string port = address.substr(colon + 1);
-    const auto [end, problem] = std::from_chars(port.data(), port.data() + port.size(), all.port);
+    const auto port = support::parse_number<std::uint16_t>(address.substr(colon + 1));
     all.host = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
     const std::string host = without_brackets(all.host);
     if (colon == std::string::npos || host.empty() || address.find('/') != std::string::npos ||
-        (host == all.host && host.find(':') != std::string::npos) || problem != std::errc() ||
-        end != port.data() + port.size()) {
+        (host == all.host && host.find(':') != std::string::npos) || !port) {
         return Error{ErrorCode::bad_argument,
                      "invalid --listen " + quoted(address) +
                          ": expected HOST:PORT, such as 127.0.0.1:8800 or [::1]:8800"};
     }
+    all.port = *port;
     if (const auto padded = support::find_octal_problem(host)) {
         return Error{ErrorCode::bad_argument,
                      "invalid --listen " + quoted(address) + ": " + *padded};

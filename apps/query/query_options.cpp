@@ -11,7 +11,6 @@
 #include "apps/common/security_options.h"
 #include "apps/query/member_config.h"
 #include "apps/registry/registry_tool.h"
-#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -19,7 +18,7 @@ namespace po = boost::program_options;
 
 namespace {
 
-constexpr std::int64_t longest_timeout_ms = 600'000;
+constexpr std::uint64_t longest_timeout_ms = 600'000;
 
 OptionGroups inspect_options(const std::string& name) {
     OptionGroups all;
@@ -125,14 +124,8 @@ std::vector<std::string> take_words(Arguments& arguments,
 }
 
 Duration milliseconds_in(const po::variables_map& map, const std::string& option,
-                         std::int64_t least) {
-    const std::string text = map[option].as<std::string>();
-    const auto number = support::parse_number<std::int64_t>(text);
-    if (!number || *number < least || *number > longest_timeout_ms) {
-        throw Unusable{"--" + option + " must be an integer from " + std::to_string(least) +
-                       " to " + std::to_string(longest_timeout_ms) + ", not " + quoted(text)};
-    }
-    return std::chrono::milliseconds(*number);
+                         std::uint64_t least) {
+    return std::chrono::milliseconds(number_in({map}, option, least, longest_timeout_ms));
 }
 
 struct OptionOfSome {
@@ -203,13 +196,8 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
     options.recursive = map["recursive"].as<bool>();
     options.trim = map["trim"].as<bool>();
     options.dry_run = map["dry-run"].as<bool>();
-    if (map.count("version") == 0) return;
-    const std::string text = map["version"].as<std::string>();
-    const auto version = support::parse_number<std::uint32_t>(text);
-    if (!version) {
-        throw Unusable{"--version must be an integer from 0 to 4294967295, not " + quoted(text)};
-    }
-    options.version = *version;
+    if (map.count("version") > 0)
+        options.version = static_cast<std::int64_t>(number_in({map}, "version", 0, 4'294'967'295));
 }
 
 void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {
