@@ -58,7 +58,6 @@ public:
     bool overfull() const { return buffer_.size() >= 8 * max_waiting; }
 
     bool empty() const { return buffer_.empty(); }
-    bool broken() const { return failure_ != 0; }
     /// Why nothing can be written, as errno has it; 0 while it can.
     int failure() const { return failure_; }
     /// Drops what waits, as if writing had failed with that errno.

@@ -212,7 +212,7 @@ void DemoHarness::wait() {
         }
     }
     output_.flush();
-    if (output_.broken()) throw StepFailed{"cannot write to standard output"};
+    if (output_.failure() != 0) throw StepFailed{"cannot write to standard output"};
 }
 
 }  // namespace quorate::apps

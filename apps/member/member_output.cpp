@@ -28,10 +28,10 @@ MemberOutput::MemberOutput(Style style, std::string group, std::string subcomman
 
 void MemberOutput::write(const std::string& group, const Json& described,
                          const std::vector<MemberInfo>& members) {
-    report(format_line(style_, group, described, members));
+    write_text(format_line(style_, group, described, members));
 }
 
-void MemberOutput::report(const std::string& lines) {
+void MemberOutput::write_text(const std::string& lines) {
     if (failing_ && Clock::now() >= again_at_) try_again();
     events_.add(lines);
 }

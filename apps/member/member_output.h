@@ -22,7 +22,7 @@ public:
     void write(const std::string& group, const Json& described,
                const std::vector<MemberInfo>& members = {});
     /// Queues human-readable text for standard output, verbatim.
-    void write_text(const std::string& lines) { report(lines); }
+    void write_text(const std::string& lines);
     /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error without blocking. Drops the message
     /// if the queue for standard error is full.
     void complain(const std::string& message);
@@ -43,7 +43,6 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
-    void report(const std::string& lines);
     void try_again();
     void notice_failure();
 

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "apps/query/query_options.h"
+
 namespace quorate::apps {
 
 namespace {
-
-constexpr std::uint32_t whole_tree = 64;
 
 /// Returns true if `answer` means that the member never holds a registry, so a retry is pointless.
 bool has_none(const Error& answer) {
@@ -31,7 +31,7 @@ std::vector<Json> KnownNodes::poll(Inspector& inspector, std::uint64_t commit_in
     const bool same = root && has_polled_ && root->changed_at == changed_at_;
     if (same || (!root && has_none(root.error()))) known_at_ = commit_index;
     if (!root || same) return {};
-    const auto all = inspector.registry("/", whole_tree);
+    const auto all = inspector.registry("/", all_levels);
     if (!all || all->nodes.empty()) return {};
     known_at_ = commit_index;
     changed_at_ = all->changed_at;

@@ -56,10 +56,7 @@ struct Seen {
     bool is_as_known(const std::vector<InspectedNode>& alone) const {
         if (!node || alone.empty()) return !node && alone.empty();
         const InspectedNode& now = alone.front();
-        const bool children_comparable =
-            now.children_changed_at != 0 || (now.children == 0 && children.empty());
-        return children_comparable && now.created_at == node->created_at &&
-               now.changed_at == node->changed_at &&
+        return now.created_at == node->created_at && now.changed_at == node->changed_at &&
                now.children_changed_at == node->children_changed_at;
     }
     bool is(const Seen& other) const {

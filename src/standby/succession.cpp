@@ -19,13 +19,10 @@ bool is_ready(const MemberInfo& member, const GroupStatus& status) {
 
 }  // namespace
 
-bool Succession::is_chosen() const {
-    return shared_.is_chosen();
-}
-
 std::uint8_t Succession::priority(std::uint8_t usual) const {
     if (shared_.control().chosen.empty()) return usual;
-    if (is_chosen() && shared_.control_revision() != served_revision_) return priority_of_chosen;
+    if (shared_.is_chosen() && shared_.control_revision() != served_revision_)
+        return priority_of_chosen;
     return std::min<std::uint8_t>(usual, priority_of_chosen - 1);
 }
 
@@ -51,7 +48,7 @@ bool Succession::withdraws_choice(const GroupStatus& status) {
 std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupStatus& status) {
     served_revision_ = shared_.control_revision();
     if (std::exchange(successor_, status.successor) != status.successor) successor_since_ = now;
-    if (is_chosen() || withdraws_choice(status)) return std::nullopt;
+    if (shared_.is_chosen() || withdraws_choice(status)) return std::nullopt;
     const auto next = std::ranges::find(status.members, successor_, &MemberInfo::id);
     const Control& control = shared_.control();
     if (next == status.members.end() || control.maintenance.contains(next->name))

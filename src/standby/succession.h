@@ -27,7 +27,6 @@ public:
     std::optional<Ending> reason_to_hand_over(Duration now, const GroupStatus& status);
 
 private:
-    bool is_chosen() const;
     bool withdraws_choice(const GroupStatus& status);
 
     SharedState& shared_;

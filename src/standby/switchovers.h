@@ -11,8 +11,6 @@
 
 namespace quorate::standby {
 
-/// The parent of all registry nodes of a standby group.
-inline constexpr const char* standby_root = "/quorate-run";
 inline constexpr const char* switchovers_path = "/quorate-run/switchovers";
 inline constexpr std::size_t kept_switchovers = 64;
 /// The limit of Switchover::time_ms, which thus fits in 64 bits as nanoseconds.
