@@ -34,15 +34,18 @@ struct Unusable {
 template <class Options, class Take>
 std::variant<Options, HelpWanted, BadUsage> parse_options(
     const Arguments& arguments, const boost::program_options::options_description& described,
-    const Take& take) {
+    const Take& take,
+    const boost::program_options::positional_options_description& positionals = {}) {
     namespace po = boost::program_options;
     try {
-        po::variables_map map = read_command_line(arguments, described);
+        po::variables_map map = read_command_line(arguments, described, positionals);
         if (map.count("help") > 0) return HelpWanted{};
         return take(map);
     } catch (const Unusable& unusable) {
         return BadUsage{unusable.sentence};
     } catch (const po::too_many_positional_options_error&) {
+        if (positionals.max_total_count() > 0)
+            return BadUsage{"too many arguments: expected one FILE; see --help"};
         return BadUsage{
             "unexpected argument: expected only options, such as --name VALUE; see --help"};
     } catch (const po::error& error) {

@@ -46,4 +46,10 @@ void complain(const std::string& who, const std::string& sentence) {
     std::cerr << error_line(who, sentence);
 }
 
+int end_with(const std::string& who, const Result<>& done) {
+    if (done) return exit_ok;
+    complain(who, done.error().message);
+    return exit_code_of(done.error());
+}
+
 }  // namespace quorate::apps

@@ -4,7 +4,9 @@
 
 #include <boost/program_options.hpp>
 #include <deque>
+#include <iostream>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "apps/common/subcommand.h"
@@ -48,6 +50,20 @@ struct Manual {
 
 /// Returns the text that `quorate SUBCOMMAND --help` prints.
 std::string help_text(const Manual& manual);
+
+/// Returns the exit status of `run(options)`. If `parsed` holds no options, prints the usage error
+/// or the help of the subcommand `name` instead.
+template <class Options, class Run>
+int run_parsed(const std::string& name, Manual (*manual)(),
+               const std::variant<Options, HelpWanted, BadUsage>& parsed, const Run& run) {
+    if (const auto* options = std::get_if<Options>(&parsed)) return run(*options);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain(name, bad->sentence);
+        return exit_usage;
+    }
+    std::cout << help_text(manual());
+    return exit_ok;
+}
 
 /// Returns the entries of `exit_statuses` that `manual.ends_with` lists.
 std::vector<ExitStatus> exit_statuses_of(const Manual& manual);

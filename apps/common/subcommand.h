@@ -111,6 +111,8 @@ Manual restore_manual();
 std::string error_line(const std::string& who, const std::string& message);
 /// Writes error_line() to standard error.
 void complain(const std::string& who, const std::string& sentence);
+/// Prints the error in `done`, if there is any, and returns the corresponding exit status.
+int end_with(const std::string& who, const Result<>& done);
 
 /// What becomes of a command line that is no options.
 struct HelpWanted {};

@@ -40,10 +40,10 @@ std::string required_text(const Values& values, const std::string& option,
 
 /// Parses the options of `backup` or `restore`, and returns the exit status of `run(options)`.
 /// `file_option` is the option that names the backup file.
-int with_backup_options(const char* command, const Manual& manual, const std::string& file_option,
+int with_backup_options(const char* command, Manual (*manual)(), const std::string& file_option,
                         const Arguments& arguments, int (*run)(const BackupOptions&)) {
     const auto parsed = parse_options<BackupOptions>(
-        arguments, manual.options.together(), [&](const po::variables_map& map) {
+        arguments, manual().options.together(), [&](const po::variables_map& map) {
             const Values values{map};
             if (values.has("group") && values.text("group").empty())
                 refuse("group", "must be a name of the form TYPE.INSTANCE");
@@ -54,23 +54,9 @@ int with_backup_options(const char* command, const Manual& manual, const std::st
             options.json = map["json"].as<bool>();
             return options;
         });
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain(command, bad->sentence);
-        return exit_usage;
-    }
-    if (const auto* options = std::get_if<BackupOptions>(&parsed)) {
-        // Exceeding `ulimit -f` must fail the write, so that the command can clean up and report
-        // it.
-        (void)std::signal(SIGXFSZ, SIG_IGN);
-        return run(*options);
-    }
-    std::cout << help_text(manual);
-    return exit_ok;
-}
-
-int report_backup_error(const char* command, const Error& error) {
-    complain(command, error.message);
-    return exit_code_of(error);
+    // Exceeding `ulimit -f` must fail the write, so that the command can clean up and report it.
+    (void)std::signal(SIGXFSZ, SIG_IGN);
+    return run_parsed(command, manual, parsed, run);
 }
 
 Json backup_as_json(const BackupInfo& backup) {
@@ -111,7 +97,7 @@ bool is_standard_output(const std::string& file) {
 int run_backup(const BackupOptions& options) {
     std::ostream& summary = is_standard_output(options.file) ? std::cerr : std::cout;
     const auto backup = back_up_data(options.directory, options.file);
-    if (!backup) return report_backup_error("backup", backup.error());
+    if (!backup) return end_with("backup", backup.error());
     if (backup->may_lag) {
         complain("backup", std::string("warning: ") + lag_warning +
                                ". If the group is running, back up a member that has a quorum");
@@ -131,7 +117,7 @@ int run_backup(const BackupOptions& options) {
 
 int run_restore(const BackupOptions& options) {
     const auto backup = restore_data(options.file, options.directory, options.group);
-    if (!backup) return report_backup_error("restore", backup.error());
+    if (!backup) return end_with("restore", backup.error());
     if (backup->may_lag) complain("restore", std::string("warning: ") + lag_warning);
     if (options.json) {
         std::cout << json_line(backup_as_json(*backup));
@@ -213,16 +199,16 @@ Manual restore_manual() {
 }
 
 int backup_command(const Arguments& arguments) {
-    return with_backup_options("backup", backup_manual(), "output", arguments, run_backup);
+    return with_backup_options("backup", backup_manual, "output", arguments, run_backup);
 }
 
 int restore_command(const Arguments& arguments) {
-    return with_backup_options("restore", restore_manual(), "input", arguments, run_restore);
+    return with_backup_options("restore", restore_manual, "input", arguments, run_restore);
 }
 
 int inspect_backup_file(const std::string& file, bool json) {
     const auto backup = inspect_backup(file);
-    if (!backup) return report_backup_error("inspect", backup.error());
+    if (!backup) return end_with("inspect", backup.error());
     if (json) {
         std::cout << json_line(backup_as_json(*backup));
         return exit_ok;

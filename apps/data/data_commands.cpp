@@ -76,27 +76,6 @@ std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments
         });
 }
 
-int fail(const char* command, const Error& error) {
-    complain(command, error.message);
-    return exit_code_of(error);
-}
-
-/// Parses the options and returns the exit status of `run(options)`. Handles --help and usage
-/// errors itself.
-template <class Run>
-int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run,
-                 ExtraOption extra = ExtraOption::none) {
-    const auto parsed = parse(arguments, extra);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain(command, bad->sentence);
-        return exit_usage;
-    }
-    const auto* options = std::get_if<DataOptions>(&parsed);
-    if (options != nullptr) return run(*options);
-    std::cout << help_text(manual());
-    return exit_ok;
-}
-
 Json describe(const KeptData& kept) {
     Json files = Json::array();
     for (const KeptFile& file : kept.files) {
@@ -188,7 +167,7 @@ std::string describe_moved_files(const std::string& aside) {
 
 int undo_last_repair(const std::string& directory) {
     const auto aside = undo_repair(directory);
-    if (!aside) return fail("repair", aside.error());
+    if (!aside) return end_with("repair", aside.error());
     std::cout << "The newest set-aside files are back. The files that they replace were moved to "
               << support::escaped(*aside) << ",\nand another --undo brings those back.\n";
     const auto kept = inspect_data(directory);
@@ -278,22 +257,22 @@ int inspect_command(const Arguments& arguments) {
         if (std::error_code unknown; std::filesystem::is_regular_file(options.directory, unknown))
             return inspect_backup_file(options.directory, options.json);
         const auto kept = inspect_data(options.directory);
-        if (!kept) return fail("inspect", kept.error());
+        if (!kept) return end_with("inspect", kept.error());
         if (options.json) {
             std::cout << json_line(describe(*kept));
         } else {
             print(*kept);
         }
-        return kept->damage ? fail("inspect", *kept->damage) : exit_ok;
+        return kept->damage ? end_with("inspect", *kept->damage) : exit_ok;
     };
-    return with_options("inspect", inspect_manual, arguments, inspect, ExtraOption::input);
+    return run_parsed("inspect", inspect_manual, parse(arguments, ExtraOption::input), inspect);
 }
 
 int repair_command(const Arguments& arguments) {
     const auto repair = [](const DataOptions& options) -> int {
         if (options.undo) return undo_last_repair(options.directory);
         const auto aside = repair_data(options.directory);
-        if (!aside) return fail("repair", aside.error());
+        if (!aside) return end_with("repair", aside.error());
         std::cout
             << describe_moved_files(*aside)
             << "The member now has no data. Start it with the same options: it joins as a "
@@ -301,34 +280,33 @@ int repair_command(const Arguments& arguments) {
                "`quorate repair --undo`\nbrings this member's back.\n";
         return exit_ok;
     };
-    return with_options("repair", repair_manual, arguments, repair, ExtraOption::undo);
+    return run_parsed("repair", repair_manual, parse(arguments, ExtraOption::undo), repair);
 }
 
 int recover_command(const Arguments& arguments) {
-    return with_options(
-        "recover", recover_manual, arguments, [](const DataOptions& options) -> int {
-            const auto kept = inspect_data(options.directory);
-            // An interrupted recovery can leave the directory without its metadata file, which
-            // makes inspect_data() fail. With --yes, continue despite the failure, so that such a
-            // recovery can be resumed.
-            if (!kept && !options.yes) return fail("recover", kept.error());
-            if (kept) print_recovery_effects(*kept);
-            if (!options.yes && !agrees()) {
-                complain("recover", "cancelled, and nothing was changed: confirm with --yes");
-                return exit_usage;
-            }
-            const auto aside = recover_data(options.directory);
-            if (!aside) return fail("recover", aside.error());
-            std::cout
-                << "Done. " << describe_moved_files(*aside)
-                << "If the other members still have a leader, run `quorate repair --undo` here "
-                   "to keep their\nwrites. This member would exit with status 77 beside "
-                   "them.\n"
-                   "Otherwise start this member first. Then run `quorate repair` on every "
-                   "other member before\nyou start it, which discards the writes that only "
-                   "that member has.\n";
-            return exit_ok;
-        });
+    const auto recover = [](const DataOptions& options) -> int {
+        const auto kept = inspect_data(options.directory);
+        // An interrupted recovery can leave the directory without its metadata file, which
+        // makes inspect_data() fail. With --yes, continue despite the failure, so that such a
+        // recovery can be resumed.
+        if (!kept && !options.yes) return end_with("recover", kept.error());
+        if (kept) print_recovery_effects(*kept);
+        if (!options.yes && !agrees()) {
+            complain("recover", "cancelled, and nothing was changed: confirm with --yes");
+            return exit_usage;
+        }
+        const auto aside = recover_data(options.directory);
+        if (!aside) return end_with("recover", aside.error());
+        std::cout << "Done. " << describe_moved_files(*aside)
+                  << "If the other members still have a leader, run `quorate repair --undo` here "
+                     "to keep their\nwrites. This member would exit with status 77 beside "
+                     "them.\n"
+                     "Otherwise start this member first. Then run `quorate repair` on every "
+                     "other member before\nyou start it, which discards the writes that only "
+                     "that member has.\n";
+        return exit_ok;
+    };
+    return run_parsed("recover", recover_manual, parse(arguments, ExtraOption::none), recover);
 }
 
 }  // namespace quorate::apps

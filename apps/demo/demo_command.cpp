@@ -1,7 +1,6 @@
 // quorate demo: parses the options, runs the scenario and chooses the exit status.
 #include <signal.h>
 
-#include <iostream>
 #include <system_error>
 
 #include "apps/common/command_line.h"
@@ -59,10 +58,7 @@ int play(const DemoOptions& options) {
     DemoPage page;
     if (options.page) {
         auto server = page::Server::start(options.address, page.board);
-        if (!server) {
-            complain("demo", server.error().message);
-            return exit_code_of(server.error());
-        }
+        if (!server) return end_with("demo", server.error());
         page.server = std::move(*server);
         page.pause = options.pause;
     }
@@ -103,13 +99,7 @@ Manual demo_manual() {
 int demo_command(const Arguments& arguments) {
     const auto parsed =
         parse_options<DemoOptions>(arguments, demo_options().together(), take_demo_options);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain("demo", bad->sentence);
-        return exit_usage;
-    }
-    if (const auto* options = std::get_if<DemoOptions>(&parsed)) return play(*options);
-    std::cout << help_text(demo_manual());
-    return exit_ok;
+    return run_parsed("demo", demo_manual, parsed, play);
 }
 
 }  // namespace quorate::apps

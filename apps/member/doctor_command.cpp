@@ -124,33 +124,20 @@ std::optional<int> examine_zoo_config(const Arguments& arguments) {
     return exit_ok;
 }
 
-}  // namespace
-
-int doctor_command(const Arguments& arguments) {
-    const auto parsed = parse_doctor_options(arguments);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        if (const auto status = examine_zoo_config(arguments)) return *status;
-        complain("doctor", bad->sentence);
-        return exit_usage;
-    }
-    const auto* options = std::get_if<DoctorCommandOptions>(&parsed);
-    if (options == nullptr) {
-        std::cout << help_text(doctor_manual());
-        return exit_ok;
-    }
-    if (const auto problem = find_problem_for_run(arguments, *options)) {
+int examine_all(const Arguments& arguments, const DoctorCommandOptions& options) {
+    if (const auto problem = find_problem_for_run(arguments, options)) {
         complain("doctor", *problem);
         return exit_usage;
     }
     bool well = true;
     Examinations examinations;
-    const bool several = options->groups.size() > 1;
-    for (const auto& [group, examination, spec] : options->groups) {
-        if (several && !options->json) std::cout << group << ":\n";
+    const bool several = options.groups.size() > 1;
+    for (const auto& [group, examination, spec] : options.groups) {
+        if (several && !options.json) std::cout << group << ":\n";
         std::vector<Finding> findings = examinations.findings_of(examination);
         for (Finding& finding : examine_join(spec, examination.member)) {
             // Without a group or a file, the user checks a network, and not a member's options.
-            if (group.empty() && !options->has_config) finding.verdict = Verdict::warning;
+            if (group.empty() && !options.has_config) finding.verdict = Verdict::warning;
             findings.push_back(std::move(finding));
         }
         findings.push_back(examine_cpu_quota(spec, count_usable_cpus(), scheduler_tick()));
@@ -158,7 +145,7 @@ int doctor_command(const Arguments& arguments) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = translate_option_names(std::move(*text));
             }
-            if (options->json) {
+            if (options.json) {
                 print_json(finding, several ? group : "");
             } else {
                 print_text(finding);
@@ -167,6 +154,17 @@ int doctor_command(const Arguments& arguments) {
         }
     }
     return well ? exit_ok : exit_not_seen;
+}
+
+}  // namespace
+
+int doctor_command(const Arguments& arguments) {
+    const auto parsed = parse_doctor_options(arguments);
+    if (std::holds_alternative<BadUsage>(parsed)) {
+        if (const auto status = examine_zoo_config(arguments)) return *status;
+    }
+    return run_parsed("doctor", doctor_manual, parsed,
+                      [&](const auto& options) { return examine_all(arguments, options); });
 }
 
 }  // namespace quorate::apps

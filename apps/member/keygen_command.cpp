@@ -1,4 +1,5 @@
 // quorate keygen FILE: a member's key pair, or a deployment's token.
+#include <functional>
 #include <iostream>
 
 #include "apps/common/command_line.h"
@@ -70,29 +71,17 @@ int keygen_command(const Arguments& arguments) {
     described.add_options()("file", po::value<std::string>());
     po::positional_options_description positionals;
     positionals.add("file", 1);
-    try {
-        const po::variables_map map = read_command_line(arguments, described, positionals);
-        if (map.count("help") > 0) {
-            std::cout << help_text(keygen_manual());
-            return exit_ok;
-        }
-        if (map.count("file") > 0 && !map["file"].as<std::string>().empty()) {
-            const auto& file = map["file"].as<std::string>();
-            if (file == "-") {
-                complain(
-                    "keygen",
-                    "cannot write secrets to standard output (-): give the path of a new file");
-                return exit_usage;
-            }
-            return map["token"].as<bool>() ? make_token(file) : make_keys(file);
-        }
-        complain("keygen", "missing output file: expected quorate keygen [--token] FILE");
-    } catch (const po::too_many_positional_options_error&) {
-        complain("keygen", "too many arguments: expected one FILE; see quorate keygen --help");
-    } catch (const po::error& error) {
-        complain("keygen", error.what());
-    }
-    return exit_usage;
+    const auto generate = [](const po::variables_map& map) {
+        const std::string file = map.count("file") > 0 ? map["file"].as<std::string>() : "";
+        if (file.empty())
+            throw Unusable{"missing output file: expected quorate keygen [--token] FILE"};
+        if (file == "-")
+            throw Unusable{
+                "cannot write secrets to standard output (-): give the path of a new file"};
+        return map["token"].as<bool>() ? make_token(file) : make_keys(file);
+    };
+    const auto status = parse_options<int>(arguments, described, generate, positionals);
+    return run_parsed("keygen", keygen_manual, status, std::identity());
 }
 
 }  // namespace quorate::apps

@@ -30,10 +30,7 @@ int run_session(const std::string& subcommand, const std::string& name, const Ma
     }
     Coordinator coordinator{CoordinatorOptions{.component = name}};
     auto session = make(coordinator, signals.get());
-    if (const auto problem = session.join()) {
-        complain(subcommand, problem->message);
-        return exit_code_of(*problem);
-    }
+    if (const auto problem = session.join()) return end_with(subcommand, *problem);
     return session.run();
 }
 

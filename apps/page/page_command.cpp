@@ -44,20 +44,8 @@ Result<> serve_page(const InspectCommandOptions& options) {
 }  // namespace
 
 int page_command(const Arguments& arguments) {
-    const auto parsed = parse_inspect_options("page", arguments);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain("page", bad->sentence);
-        return exit_usage;
-    }
-    const auto* options = std::get_if<InspectCommandOptions>(&parsed);
-    if (options == nullptr) {
-        std::cout << help_text(page_manual());
-        return exit_ok;
-    }
-    const Result<> done = serve_page(*options);
-    if (done) return exit_ok;
-    complain("page", done.error().message);
-    return exit_code_of(done.error());
+    return run_parsed("page", page_manual, parse_inspect_options("page", arguments),
+                      [](const auto& options) { return end_with("page", serve_page(options)); });
 }
 
 }  // namespace quorate::apps

@@ -1,9 +1,7 @@
 // Shared start-up code for subcommands that query a running member.
 #pragma once
 
-#include <iostream>
 #include <string>
-#include <variant>
 
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
@@ -11,29 +9,12 @@
 
 namespace quorate::apps {
 
-/// Prints the error in `done`, if there is any, and returns the corresponding exit status.
-inline int end_with(const std::string& name, const Result<>& done) {
-    if (done) return exit_ok;
-    complain(name, done.error().message);
-    return exit_code_of(done.error());
-}
-
 /// Parses the options and returns the exit status of `run(options)`. Handles --help and usage
 /// errors itself.
 template <class Run>
 int with_inspect_options(const std::string& name, Manual (*manual)(), const Arguments& arguments,
                          Run&& run) {
-    const auto parsed = parse_inspect_options(name, arguments);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain(name, bad->sentence);
-        return exit_usage;
-    }
-    const auto* options = std::get_if<InspectCommandOptions>(&parsed);
-    if (options == nullptr) {
-        std::cout << help_text(manual());
-        return exit_ok;
-    }
-    return run(*options);
+    return run_parsed(name, manual, parse_inspect_options(name, arguments), run);
 }
 
 /// Returns options that name the member of the --config file if it responds promptly, and otherwise

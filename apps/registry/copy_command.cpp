@@ -183,10 +183,7 @@ int run_copy(CopyCommandOptions options) {
         options.copy.follow_while = [] { return copy_is_to_end == 0; };
     }
     const auto report = copy_registry(options.copy);
-    if (!report) {
-        complain("registry", report.error().message);
-        return exit_code_of(report.error());
-    }
+    if (!report) return end_with("registry", report.error());
     write_copy_report(*report, options);
     if (report->differing > 0) {
         complain("registry", "the copy is incomplete: " + std::to_string(report->differing) +

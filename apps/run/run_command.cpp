@@ -2,8 +2,6 @@
 // processes (children.h).
 #include <signal.h>
 
-#include <charconv>
-#include <iostream>
 #include <string>
 #include <system_error>
 
@@ -13,6 +11,7 @@
 #include "apps/member/session_runner.h"
 #include "apps/run/children.h"
 #include "apps/run/run_session.h"
+#include "support/number.h"
 
 namespace quorate::apps {
 
@@ -40,19 +39,11 @@ int run_program(RunCommandOptions options) {
 
 int run_command(const Arguments& arguments) try {
     if (arguments.size() == 2 && (arguments[0] == guard_option || arguments[0] == monitor_option)) {
-        int line = -1;
-        std::from_chars(arguments[1].data(), arguments[1].data() + arguments[1].size(), line);
+        const int line = support::parse_number<int>(arguments[1]).value_or(-1);
         return child_main(arguments[0] == guard_option ? Child::guard : Child::monitor,
                           GuardChannel(Descriptor(line)));
     }
-    const auto parsed = parse_run_options(arguments);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain("run", bad->sentence);
-        return exit_usage;
-    }
-    if (const auto* options = std::get_if<RunCommandOptions>(&parsed)) return run_program(*options);
-    std::cout << help_text(run_manual());
-    return exit_ok;
+    return run_parsed("run", run_manual, parse_run_options(arguments), run_program);
 } catch (const std::system_error& refused) {
     complain("run", refused.what());
     return exit_internal;

@@ -5,12 +5,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iostream>
 
 #include "apps/common/allowed_descriptors.h"
 #include "apps/common/command_line.h"
 #include "apps/common/ending_signals.h"
 #include "apps/common/manual.h"
+#include "apps/common/option_values.h"
 #include "apps/common/option_words.h"
 #include "apps/common/security_options.h"
 #include "apps/common/subcommand.h"
@@ -43,16 +45,6 @@ OptionGroups serve_options() {
     return all;
 }
 
-/// The command-line options of `quorate serve`.
-struct ServeArguments {
-    std::string file;
-    std::optional<std::string> metrics;  ///< the value of --metrics, if given: HOST:PORT, or off
-    LogLevels log{};
-    bool trust_refusals = true;
-    bool auto_repair = false;
-    Security security = {};
-};
-
 /// The descriptor limit to request: enough for 10,000 clients and the server's other descriptors.
 constexpr unsigned long descriptors_for_clients = 65'536;
 
@@ -80,7 +72,7 @@ public:
         if (!manager_.problem().empty()) complain("serve", manager_.problem());
         auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
                                               ensemble_.member_options());
-        if (!joined) return fail(joined.error());
+        if (!joined) return end_with("serve", joined.error());
         Group& group = *joined;
         group.on_refused([this](const Refused& refused) { end(exit_refused, refused.reason); });
         group.on_disk_changed([this](const DiskChanged& disk) {
@@ -97,7 +89,7 @@ public:
                 "warning: other servers in this configuration have formed a separate ensemble");
             split_ends_at_ = Clock::now() + split_timeout;
         });
-        if (const auto problem = listen(group)) return fail(*problem);
+        if (const auto problem = listen(group)) return end_with("serve", *problem);
         while (!has_left_) {
             // Report readiness as soon as the server listens. The first of three servers has no
             // quorum until the second starts, and a start script may wait for the first to be
@@ -108,7 +100,7 @@ public:
             if (Clock::now() >= next_check_at_) check_ensemble(group);
         }
         if (!changes_role_ || code_ != exit_ok) return code_;
-        if (const auto problem = ensemble_.take_other_role()) return fail(*problem);
+        if (const auto problem = ensemble_.take_other_role()) return end_with("serve", *problem);
         return stops_ ? std::optional(exit_ok) : std::nullopt;
     }
 
@@ -172,10 +164,6 @@ private:
             (void)coordinator_.stop_group(group);
         }
     }
-    static int fail(const Error& error) {
-        complain("serve", error.message);
-        return exit_code_of(error);
-    }
     void end(int code, const std::string& why) {
         code_ = code;
         complain("serve", why);
@@ -216,21 +204,24 @@ void warn_of_open_peer_port(const ZooConfig& config) {
                  "--authorized-keys on all servers");
 }
 
-/// Throws Unusable if a timing option in `options` is invalid.
-int serve(const ServeArguments& given, const po::variables_map& options) {
+/// Returns the exit status. Throws Unusable if an option is invalid.
+int serve(const po::variables_map& options) {
+    const Values given{options};
+    const auto levels = parse_log_levels(given.text("log"));
+    if (!levels) refuse("log", "is invalid: " + levels.error().message);
+    Security security;
+    if (const auto problem = load_security(options, security)) throw Unusable{*problem};
+    if (!given.has("file") || given.text("file").empty())
+        throw Unusable{"no configuration file was given: run quorate serve FILE"};
+
     // Read the file before take_over_signals(). The file may be a pipe that blocks forever, and a
     // signal must be able to terminate the process during that read.
-    auto config = read_zoo_config(given.file);
-    if (!config) {
-        complain("serve", config.error().message);
-        return exit_code_of(config.error());
-    }
+    auto config = read_zoo_config(given.text("file"));
+    if (!config) return end_with("serve", config.error());
     const auto stated_timing = take_timing_options(options, config->spec.timing);
     if (stated_timing) config->spec.timing = *stated_timing;
-    if (const auto problem = check_access_to_notes(config->member.data_dir)) {
-        complain("serve", problem->message);
-        return exit_code_of(*problem);
-    }
+    if (const auto problem = check_access_to_notes(config->member.data_dir))
+        return end_with("serve", *problem);
     const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
     if (const auto problem = allow_descriptors(descriptors_for_clients)) {
         complain("serve", *problem);
@@ -238,14 +229,15 @@ int serve(const ServeArguments& given, const po::variables_map& options) {
     }
     for (const std::string& warning : warnings_of(*config))
         complain("serve", "warning: " + warning);
-    config->member.trust_refusals = given.trust_refusals;
-    config->member.auto_repair = given.auto_repair;
-    config->member.security = given.security;
+    config->member.trust_refusals = options["trust-refusals"].as<bool>();
+    config->member.auto_repair = options["auto-repair"].as<bool>();
+    config->member.security = security;
     warn_of_open_peer_port(*config);
     // All ports listen as zoo.cfg says, like those of Apache's server, with and without keys.
     config->member.security.trust_network = true;
-    config->serve.log = config->member.log = {.levels = given.log};
-    const std::string metrics_address = given.metrics.value_or(config->metrics);
+    config->serve.log = config->member.log = {.levels = *levels};
+    const std::string metrics_address =
+        given.has("metrics") ? given.text("metrics") : config->metrics;
     std::optional<int> code;
     while (!code)
         code = Serving(*config, stated_timing.has_value(), metrics_address, signals).run();
@@ -277,38 +269,8 @@ int serve_command(const Arguments& arguments) {
     described.add_options()("file", po::value<std::string>());
     po::positional_options_description positionals;
     positionals.add("file", 1);
-    try {
-        const po::variables_map map = read_command_line(arguments, described, positionals);
-        if (map.count("help") > 0) {
-            std::cout << help_text(serve_manual());
-            return exit_ok;
-        }
-        const auto levels = parse_log_levels(map["log"].as<std::string>());
-        if (!levels) {
-            complain("serve", "--log is invalid: " + levels.error().message);
-            return exit_usage;
-        }
-        ServeArguments given;
-        given.trust_refusals = map["trust-refusals"].as<bool>();
-        given.auto_repair = map["auto-repair"].as<bool>();
-        given.log = *levels;
-        if (const auto problem = load_security(map, given.security)) {
-            complain("serve", *problem);
-            return exit_usage;
-        }
-        if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
-        if (map.count("file") > 0) given.file = map["file"].as<std::string>();
-        if (!given.file.empty()) return serve(given, map);
-        complain("serve", "no configuration file was given: run quorate serve FILE");
-    } catch (const Unusable& unusable) {
-        complain("serve", unusable.sentence);
-    } catch (const po::too_many_positional_options_error&) {
-        complain("serve",
-                 "too many arguments: expected one configuration file; see quorate serve --help");
-    } catch (const po::error& error) {
-        complain("serve", error.what());
-    }
-    return exit_usage;
+    const auto status = parse_options<int>(arguments, described, serve, positionals);
+    return run_parsed("serve", serve_manual, status, std::identity());
 }
 
 }  // namespace quorate::apps
