@@ -164,18 +164,18 @@ struct Context {
     /// Logs `line` at level info and passes it to the test probe, if there is one.
     void log_info(const std::string& line, LogModule module = LogModule::group) const {
         if (options.probe.log_info) options.probe.log_info(line);
-        if (logs(module, LogLevel::info)) log(module, LogLevel::info, line);
+        log(module, LogLevel::info, line);
     }
     void log_warning(const std::string& line) const {
         if (options.probe.log_info) options.probe.log_info(line);
-        if (logs(LogModule::group, LogLevel::warning))
-            log(LogModule::group, LogLevel::warning, line);
+        log(LogModule::group, LogLevel::warning, line);
     }
     /// Returns whether `level` is enabled for `module`. Check this before formatting a log line.
     bool logs(LogModule module, LogLevel level) const {
         return options.member.log.wants(module, level);
     }
     void log(LogModule module, LogLevel level, const std::string& text) const {
+        if (!logs(module, level)) return;
         options.member.log.sink(
             {module, level, options.group, options.name, self.hex().substr(0, 8), text});
     }

@@ -381,9 +381,7 @@ void DiskWatch::check_progress(Raft* raft) {
 void DiskWatch::report(DiskState state, const std::string& what) {
     context_.outbox.post(DiskChanged{state, what});
     context_.log_info(what);
-    if (context_.logs(LogModule::group, LogLevel::error)) {
-        context_.log(LogModule::group, LogLevel::error, what);
-    }
+    context_.log(LogModule::group, LogLevel::error, what);
 }
 
 }  // namespace quorate::group

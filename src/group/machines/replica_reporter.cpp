@@ -100,7 +100,6 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
 }
 
 void ReplicaReporter::warn(const std::string& text) const {
-    if (!context_.logs(LogModule::group, LogLevel::warning)) return;
     context_.log(LogModule::group, LogLevel::warning, text);
 }
 
