@@ -10,22 +10,12 @@ namespace quorate::codec {
 
 namespace {
 
-using Ids = capnp::List<schema::log::Id>;
+using consensus::read_ids;
+using consensus::write_ids;
 
 constexpr std::size_t entry_words = 4;
 /// The maximum number of seats, which is the upper limit of GroupSpec::max_voters.
 constexpr std::size_t max_seats = GroupSpec::max_size;
-
-void write_ids(Ids::Builder builder, const std::vector<MemberId>& ids) {
-    for (unsigned i = 0; i < ids.size(); ++i) consensus::write_id(builder[i], ids[i]);
-}
-
-bool read_ids(Ids::Reader reader, std::size_t most, std::vector<MemberId>& ids) {
-    if (reader.size() > most) return false;
-    ids.reserve(reader.size());
-    for (const auto id : reader) ids.push_back(consensus::read_id<MemberId>(id));
-    return true;
-}
 
 unsigned count_of(const std::vector<MemberId>& ids) {
     return consensus::count_of(ids.size());

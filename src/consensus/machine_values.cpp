@@ -93,8 +93,7 @@ void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& 
     const UserMachine::Control& control = *machine.control;
     const Checkpoint& checkpoint = control.checkpoint;
     builder.setName(as_data(machine.name()));
-    auto replicas = builder.initReplicas(count_of(control.replicas.size()));
-    for (unsigned i = 0; i < replicas.size(); ++i) write_id(replicas[i], control.replicas[i]);
+    write_ids(builder.initReplicas(count_of(control.replicas.size())), control.replicas);
     builder.setSnapshotId(control.snapshot_id);
     write_report(builder.initSnapshot(), control.snapshot_report);
     builder.setCommandsBegin(machine.commands.begin());
@@ -129,7 +128,7 @@ void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& 
 bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Expected& machine) {
     UserMachine::Control& control = machine.control;
     Checkpoint& checkpoint = control.checkpoint;
-    if (reader.getReplicas().size() > StateMachine::max_roster ||
+    if (!read_ids(reader.getReplicas(), StateMachine::max_roster, control.replicas) ||
         reader.getAbsentVersions().size() > StateMachine::max_roster ||
         reader.getLostObservers().size() > StateMachine::max_roster ||
         reader.getClaims().size() > UserMachines::max_claims ||
@@ -138,7 +137,6 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
         return false;
     }
     control.name = Payload(std::string(view(reader.getName())));
-    for (const auto id : reader.getReplicas()) control.replicas.push_back(read_id<MemberId>(id));
     control.snapshot_id = reader.getSnapshotId();
     machine.commands_begin = reader.getCommandsBegin();
     machine.commands_end = reader.getCommandsEnd();

@@ -6,6 +6,7 @@
 
 #include <capnp/blob.h>
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,19 @@ template <class Builder, class SomeId>
 void write_id(Builder builder, const SomeId& id) {
     builder.setHigh(id.high);
     builder.setLow(id.low);
+}
+
+inline void write_ids(capnp::List<schema_log::Id>::Builder builder, std::span<const MemberId> ids) {
+    for (unsigned i = 0; i < ids.size(); ++i) write_id(builder[i], ids[i]);
+}
+
+/// Returns false if the list has more than `max_count` ids.
+template <class Ids>
+bool read_ids(capnp::List<schema_log::Id>::Reader reader, std::size_t max_count, Ids& ids) {
+    if (reader.size() > max_count) return false;
+    ids.reserve(reader.size());
+    for (const auto id : reader) ids.push_back(read_id<MemberId>(id));
+    return true;
 }
 
 // ---- enumerations: same order in the schema and in the headers ----

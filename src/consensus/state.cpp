@@ -17,16 +17,6 @@ constexpr std::size_t words_per_ballot = 3;
 constexpr std::size_t words_per_id = 2;
 constexpr std::size_t words_per_session = 6;
 
-void write_ids(capnp::List<schema_log::Id>::Builder builder, const MemberIds& ids) {
-    for (unsigned i = 0; i < ids.size(); ++i) write_id(builder[i], ids[i]);
-}
-
-bool read_ids(capnp::List<schema_log::Id>::Reader reader, MemberIds& ids) {
-    if (reader.size() > StateMachine::max_roster) return false;
-    for (const auto id : reader) ids.push_back(read_id<MemberId>(id));
-    return true;
-}
-
 void write_action(schema_log::Action::Builder builder, const Action& action) {
     write_id(builder.getPoll(), action.poll);
     builder.setTopicBytes(count_of(action.topic.size()));
@@ -38,7 +28,7 @@ bool read_action(schema_log::Action::Reader reader, Action& action) {
     action.poll = read_id<PollId>(reader.getPoll());
     return action.poll && reader.getTopicBytes() <= StateMachine::max_topic_bytes &&
            read_terms(reader.getTerms(), action.terms) &&
-           read_ids(reader.getElectorate(), action.electorate);
+           read_ids(reader.getElectorate(), StateMachine::max_roster, action.electorate);
 }
 
 void write_poll(schema_log::Poll::Builder builder, const Poll& poll) {
@@ -121,8 +111,8 @@ bool read_result(schema_log::PollResult::Reader reader, PollClosed& result) {
     result.cancelled = reader.getCancelled();
     result.min_yes_unreachable = reader.getMinYesUnreachable();
     result.absent = reader.getAbsent();
-    if (!result.poll || !read_ids(reader.getVoters(), result.voters) ||
-        !read_ids(reader.getUnsynchronised(), result.unsynchronised)) {
+    if (!result.poll || !read_ids(reader.getVoters(), StateMachine::max_roster, result.voters) ||
+        !read_ids(reader.getUnsynchronised(), StateMachine::max_roster, result.unsynchronised)) {
         return false;
     }
     if (reader.hasAction() && !read_terms(reader.getAction(), result.action.emplace())) {
