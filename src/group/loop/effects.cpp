@@ -108,7 +108,7 @@ struct EffectHandler::Effects {
     void operator()(consensus::CommandStored& effect) const {
         if (effect.from != context.self) return;
         parts.machine_publisher.on_own_command(effect.request, effect.index);
-        if (effect.machine.size() == 0 && !effect.error && parts.inside) {
+        if (effect.machine.size() == 0 && !effect.error) {
             parts.inside->checkpoints.on_removal(effect.request);
         }
         parts.proposer.applied(effect.error

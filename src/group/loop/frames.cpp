@@ -154,7 +154,7 @@ void FrameHandler::dispatch_frame(const wire::Header& from, const wire::Body& bo
             // requesting votes, but a witness never does, so check each Hello as well.
             if (!m.standing.leader) handler.note_leaderless(from);
             parts.founding.note_data(from, m.self, m.standing);
-            if (!parts.inside || m.standing.incarnation == parts.group.incarnation()) return;
+            if (!parts.inside) return;
             const GroupSpec theirs = spec_once_retimed(parts.context, m.spec, m.standing);
             if (differ_in_size_alone(theirs, parts.context.options.spec))
                 parts.inside->rivals.note_epoch(from, m.standing);

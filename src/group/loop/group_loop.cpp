@@ -154,7 +154,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         if (!finished()) frames_.take_frame(held);
     }
     if (!finished()) parts_.mirrors.on_turn();
-    if (inside_ && !finished()) inside_->replica_reporter.on_turn(parts_.mailbox.replicas());
+    if (inside_) inside_->replica_reporter.on_turn(parts_.mailbox.replicas());
     if (interrupted && !finished()) {
         // The previous iteration ran out of copy budget. Handle the requests that it postponed
         // before any new ones.

@@ -69,24 +69,23 @@ void Links::on_heartbeat() {
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;
     tidied_at_ = context_.now();
     std::erase_if(retry_at_, [&](const auto& entry) { return !group_.counts(entry.first); });
-    std::vector<std::string_view>& in_use = in_use_;
     for (const MemberRecord& member : group_.roster()) {
-        if (talks_to(member.id)) in_use.push_back(sender_.endpoint_of(member.id));
+        if (talks_to(member.id)) in_use_.push_back(sender_.endpoint_of(member.id));
     }
     for (const auto& [id, peer] : peers_.all()) {
         if ((!peer.is_dead() || group_.counts(id)) && talks_to(id))
-            in_use.push_back(peer.address.endpoint);
+            in_use_.push_back(peer.address.endpoint);
     }
     for (const auto& [endpoint, target] : peers_.targets()) {
-        if (talks_to(target.owner)) in_use.push_back(endpoint);
+        if (talks_to(target.owner)) in_use_.push_back(endpoint);
     }
-    if (const std::string* asked = joining_.asked_endpoint()) in_use.push_back(*asked);
-    for (const auto& [endpoint, until] : inspections_.askers()) in_use.push_back(endpoint);
-    std::sort(in_use.begin(), in_use.end());
-    transport_.close_others([&in_use](const std::string& endpoint) {
-        return std::binary_search(in_use.begin(), in_use.end(), endpoint);
+    if (const std::string* asked = joining_.asked_endpoint()) in_use_.push_back(*asked);
+    for (const auto& [endpoint, until] : inspections_.askers()) in_use_.push_back(endpoint);
+    std::sort(in_use_.begin(), in_use_.end());
+    transport_.close_others([this](const std::string& endpoint) {
+        return std::binary_search(in_use_.begin(), in_use_.end(), endpoint);
     });
-    in_use.clear();
+    in_use_.clear();
 }
 
 }  // namespace quorate::group

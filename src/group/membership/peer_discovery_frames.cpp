@@ -26,10 +26,9 @@ bool sends_few_contacts(const Context& context, const Peers& peers) {
 /// Appends to `contacts` each voter that has not recently replied to this member's Hellos.
 void add_silent_voters(const Context& context, const GroupState& group, const Peers& peers,
                        std::vector<wire::Contact>& contacts) {
-    for (const MemberId& id : group.raft->configuration().everyone()) {
+    for (const MemberId& id : group.raft->configuration().distinct_voters()) {
         const Peer* peer = peers.find(id);
-        if (id == context.self || !group.raft->configuration().is_voter(id)) continue;
-        if (peer == nullptr || peer->address.endpoint.empty()) continue;
+        if (id == context.self || peer == nullptr || peer->address.endpoint.empty()) continue;
         if (!answers(context, peers, *peer))
             contacts.push_back({id, peer->address.endpoint, peer->key});
     }

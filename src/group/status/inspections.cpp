@@ -342,11 +342,8 @@ bool Inspections::is_new_change(const wire::Header& from, const wire::Inspect& q
         question.nonce, ChangeRequest{from.sender, question.reply_to, context_.now(), {}});
     ChangeRequest& visitor = at->second;
     visitor.since = context_.now();
-    if (!fresh) {
-        // The request is a duplicate or a retry, so do not propose it again. Resend its result if
-        // that is known.
-        if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
-    }
+    // A duplicate or a retry is not proposed again. Resend its result if that is known.
+    if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
     return fresh;
 }
 
