@@ -1,7 +1,6 @@
 #include "codec/log_entries.h"
 
 #include <algorithm>
-#include <string_view>
 #include <vector>
 
 #include "consensus/schema_values.h"

@@ -11,16 +11,6 @@ namespace {
 /// member validated the configuration before storing it.
 constexpr std::size_t any_number = 1 << 20;
 
-template <class Schema, class Read>
-bool read_root(const Payload& bytes, Read&& read) {
-    try {
-        consensus::FlatReader message(bytes.view());
-        return read(message.root<Schema>());
-    } catch (const kj::Exception&) {
-        return false;
-    }
-}
-
 }  // namespace
 
 Payload to_bytes(const raft::Configuration& configuration, const raft::TermHistory& terms) {
@@ -31,13 +21,16 @@ Payload to_bytes(const raft::Configuration& configuration, const raft::TermHisto
 
 std::optional<raft::Configuration> configuration_of(const Payload& bytes,
                                                     raft::TermHistory* terms) {
-    raft::Configuration configuration;
-    const bool read =
-        read_root<capn::Configuration>(bytes, [&](capn::Configuration::Reader reader) {
-            return read_configuration(reader, any_number, configuration) &&
-                   (terms == nullptr || read_terms(reader.getTerms(), *terms));
-        });
-    return read ? std::optional(std::move(configuration)) : std::nullopt;
+    try {
+        consensus::FlatReader message(bytes.view());
+        const auto reader = message.root<capn::Configuration>();
+        raft::Configuration configuration;
+        if (!read_configuration(reader, any_number, configuration)) return std::nullopt;
+        if (terms != nullptr && !read_terms(reader.getTerms(), *terms)) return std::nullopt;
+        return configuration;
+    } catch (const kj::Exception&) {
+        return std::nullopt;
+    }
 }
 
 }  // namespace quorate::codec

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/large_blocks.h"
+#include "base/little_endian.h"
 #include "base/recycling.h"
 #include "base/shared_array.h"
 
@@ -91,18 +92,13 @@ Payload FlatBuilder::finish_behind_length() {
     const std::string_view room("\0\0\0\0\0\0\0\0", word_bytes);
     Payload whole = finish(room);
     auto* length = const_cast<char*>(whole.view().data());  // nobody else has seen it yet
-    for (std::size_t i = 0; i < word_bytes; ++i) {
-        length[i] = static_cast<char>(whole.size() >> (8 * i));
-    }
+    base::store_le64(length, whole.size());
     return whole;
 }
 
 std::optional<std::size_t> length_in_front(std::string_view bytes) {
     if (bytes.size() < word_bytes) return std::nullopt;
-    std::uint64_t length = 0;
-    for (std::size_t i = 0; i < word_bytes; ++i) {
-        length |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
-    }
+    const std::uint64_t length = base::load_le64(bytes.data());
     const bool possible = length >= 2 * word_bytes && length % word_bytes == 0;
     return possible ? std::optional<std::size_t>(length) : std::nullopt;
 }

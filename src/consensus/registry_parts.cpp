@@ -1,7 +1,5 @@
 #include "consensus/registry_parts.h"
 
-#include <type_traits>
-
 #include "consensus/flat_message.h"
 #include "registry/limits.h"
 #include "registry/path.h"
@@ -111,23 +109,18 @@ bool read_part(PartReader reader, const Payload& bytes, registry::Part& part) {
             part = registry::Check{std::move(path), version};
             return true;
         case schema_log::RegistryPart::CREATE: {
-            registry::Create create;
+            auto& create = part.emplace<registry::Create>();
             create.path = std::move(path);
             create.lacks_data = reader.getLacksData();
-            const bool good = read_create(reader.getCreate(), bytes, create);
-            part = std::move(create);
-            return good;
+            return read_create(reader.getCreate(), bytes, create);
         }
         case schema_log::RegistryPart::SET:
             part = registry::Set{std::move(path), Payload(view(reader.getSet()), bytes.owner()),
                                  version, reader.getLacksData()};
             return true;
-        case schema_log::RegistryPart::SET_ACCESS: {
-            registry::SetAccess set{std::move(path), {}, version};
-            const bool good = read_access(reader.getSetAccess(), set.access);
-            part = std::move(set);
-            return good;
-        }
+        case schema_log::RegistryPart::SET_ACCESS:
+            part = registry::SetAccess{std::move(path), {}, version};
+            return read_access(reader.getSetAccess(), std::get<registry::SetAccess>(part).access);
         case schema_log::RegistryPart::REMOVE:
             part = registry::Remove{std::move(path), version};
             return true;

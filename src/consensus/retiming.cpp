@@ -1,6 +1,5 @@
 // Applies the log commands that change the group's heartbeat interval and timeouts
 // (docs/internals/leases.md, Retiming).
-#include <algorithm>
 #include <limits>
 
 #include "consensus/state_machine.h"

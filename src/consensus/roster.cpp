@@ -16,8 +16,7 @@ bool is_tie_breaker(const MemberRecord& member) {
 }
 
 const MemberRecord* StateMachine::find_member(MemberId id) const {
-    const auto found = std::find_if(roster_.begin(), roster_.end(),
-                                    [&](const MemberRecord& member) { return member.id == id; });
+    const auto found = std::ranges::find(roster_, id, &MemberRecord::id);
     return found == roster_.end() ? nullptr : &*found;
 }
 
@@ -40,8 +39,7 @@ std::uint32_t StateMachine::deployed() const {
 
 std::uint32_t StateMachine::witnesses() const {
     return static_cast<std::uint32_t>(
-        std::count_if(roster_.begin(), roster_.end(),
-                      [](const MemberRecord& member) { return member.role == Role::witness; }));
+        std::ranges::count(roster_, Role::witness, &MemberRecord::role));
 }
 
 bool StateMachine::has_room_for(const MemberRecord& member) const {
@@ -80,9 +78,7 @@ void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effe
 void StateMachine::take(std::uint64_t index, const Join& command, Effects& effects) {
     const MemberRecord& member = command.member;
     if (member.level < std::min(level_, newest_roster_level)) return;
-    const auto known = std::find_if(roster_.begin(), roster_.end(), [&](const MemberRecord& other) {
-        return other.id == member.id;
-    });
+    const auto known = std::ranges::find(roster_, member.id, &MemberRecord::id);
     if (known != roster_.end()) {
         const bool started_again = known->run < member.run;
         // In a stored log, a second Join may supply the token that the first one lacked.
@@ -112,9 +108,7 @@ void StateMachine::take(std::uint64_t index, const Join& command, Effects& effec
 }
 
 void StateMachine::take(std::uint64_t /*index*/, const SetProperties& command, Effects& effects) {
-    const auto known =
-        std::find_if(roster_.begin(), roster_.end(),
-                     [&](const MemberRecord& member) { return member.id == command.member; });
+    const auto known = std::ranges::find(roster_, command.member, &MemberRecord::id);
     if (known == roster_.end() || known->properties == command.properties) return;
     const MemberRecord before = *known;
     known->properties = command.properties;
@@ -123,9 +117,7 @@ void StateMachine::take(std::uint64_t /*index*/, const SetProperties& command, E
 }
 
 void StateMachine::take(std::uint64_t index, const Leave& command, Effects& effects) {
-    const auto known =
-        std::find_if(roster_.begin(), roster_.end(),
-                     [&](const MemberRecord& member) { return member.id == command.member; });
+    const auto known = std::ranges::find(roster_, command.member, &MemberRecord::id);
     if (known == roster_.end()) return;
     effects.push_back(RosterLeft{*known, command.reason, command.run, command.sent});
     if (known->token != 0) departed_.emplace_back(*known).properties.clear();

@@ -1,6 +1,5 @@
 #include "consensus/schema_values.h"
 
-#include <algorithm>
 #include <set>
 
 #include "base/endpoint.h"
@@ -52,8 +51,7 @@ void write_member(schema_log::MemberRecord::Builder builder, const MemberRecord&
 
 bool is_property(const Property& property) {
     constexpr std::size_t longest_value = 1024;
-    std::string name;
-    return property.value.size() <= longest_value && read_name(as_text(property.name), name);
+    return property.value.size() <= longest_value && base::is_name(property.name);
 }
 
 bool read_properties(capnp::List<schema_log::Property>::Reader reader,

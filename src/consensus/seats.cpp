@@ -24,13 +24,6 @@ bool may_sit(const MemberRecord& member, const SeatView& view) {
            view.caught_up(member.id);
 }
 
-/// Neither holds duplicates.
-bool same_members(std::span<const MemberId> some, std::span<const MemberId> others) {
-    return some.size() == others.size() &&
-           std::all_of(some.begin(), some.end(),
-                       [&](const MemberId& id) { return base::is_among(id, others); });
-}
-
 /// Whether the members without a seat are those, and nobody else is.
 bool are_seatless(std::span<const MemberId> learners, const std::vector<MemberRecord>& roster,
                   std::span<const MemberId> voters) {
@@ -172,7 +165,8 @@ std::optional<SeatPlan> plan_seats(const StateMachine& machine, const SeatView& 
         if (wanted_seats(machine, view) > view.seats) add_seats(machine, view, draft);
         fill_seats(machine, view, seating, draft.voters);
     }
-    const bool as_it_is = same_members(draft.voters, view.voters) && draft.seats == view.seats &&
+    const bool as_it_is = std::ranges::is_permutation(draft.voters, view.voters) &&
+                          draft.seats == view.seats &&
                           are_seatless(view.learners, machine.roster(), draft.voters);
     if (as_it_is) return std::nullopt;
     SeatPlan plan{{draft.voters.begin(), draft.voters.end()},

@@ -45,13 +45,9 @@ std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request&
     if (serial - session.base >= session.span()) {
         session.applied.push_back({serial, index});
     } else {
-        const auto after = range_after(session, serial);
-        if (after != session.applied.begin()) {
-            const Range& range = *std::prev(after);
-            if (serial - range.serial < range.count) return range.index + (serial - range.serial);
-        }
+        if (const auto original = find(member, serial)) return original;
         if (!again) return 0;
-        session.applied.insert(after, {serial, index});
+        session.applied.insert(range_after(session, serial), {serial, index});
     }
     session.last_index = index;
     return std::nullopt;
@@ -77,11 +73,7 @@ void SeenRequests::bound(std::size_t most, const std::function<bool(MemberId)>& 
     const auto worth = [&](const auto& entry) {
         return std::pair(is_in(entry.first), entry.second.last_index);
     };
-    while (members_.size() > most) {
-        members_.erase(
-            std::min_element(members_.begin(), members_.end(),
-                             [&](const auto& a, const auto& b) { return worth(a) < worth(b); }));
-    }
+    while (members_.size() > most) members_.erase(std::ranges::min_element(members_, {}, worth));
 }
 
 bool SeenRequests::add(MemberId member, OfMember session) {

@@ -1,5 +1,6 @@
 #include "wire/bundle.h"
 
+#include "base/little_endian.h"
 #include "wire/codec.h"
 #include "wire/prefix.h"
 
@@ -10,14 +11,6 @@ namespace {
 constexpr std::size_t kind_at = 6;  ///< in the prefix
 constexpr char bundle_kind = 1;
 constexpr std::size_t length_bytes = 8;
-
-std::uint64_t read_length(std::string_view bytes) {
-    std::uint64_t length = 0;
-    for (std::size_t i = length_bytes; i-- > 0;) {
-        length = length << 8 | static_cast<unsigned char>(bytes[i]);
-    }
-    return length;
-}
 
 std::string bundle_prefix() {
     std::string bytes(prefix);
@@ -30,10 +23,9 @@ std::string bundle_prefix() {
 std::string bundle(std::span<const std::string> frames) {
     std::string bytes = bundle_prefix();
     for (const std::string& frame : frames) {
-        for (std::size_t i = 0; i < length_bytes; ++i) {
-            bytes += static_cast<char>(std::uint64_t{frame.size()} >> (8 * i) & 0xff);
-        }
-        bytes += frame;
+        char length[length_bytes];
+        base::store_le64(length, frame.size());
+        bytes.append(length, length_bytes).append(frame);
     }
     return bytes;
 }
@@ -44,7 +36,7 @@ std::vector<std::string_view> unbundle(std::string_view datagram) {
     datagram.remove_prefix(prefix_bytes);
     std::vector<std::string_view> frames;
     while (datagram.size() >= length_bytes) {
-        const std::uint64_t length = read_length(datagram);
+        const std::uint64_t length = base::load_le64(datagram.data());
         datagram.remove_prefix(length_bytes);
         if (length == 0 || length > datagram.size()) return {};
         frames.push_back(datagram.substr(0, length));

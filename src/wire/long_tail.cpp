@@ -4,6 +4,7 @@
 #include <wire.capnp.h>
 
 #include "base/check.h"
+#include "base/little_endian.h"
 #include "consensus/flat_message.h"
 
 namespace quorate::wire {
@@ -73,9 +74,7 @@ void point_to_tail(consensus::FlatBuilder& message, std::size_t bytes) {
     constexpr std::uint64_t of_bytes = 2;
     const std::uint64_t offset = between / consensus::word_bytes - 1;
     const std::uint64_t value = list | offset << 2 | of_bytes << 32 | std::uint64_t{bytes} << 35;
-    for (std::size_t i = 0; i < consensus::word_bytes; ++i) {
-        pointer[i] = static_cast<kj::byte>(value >> (8 * i));
-    }
+    base::store_le64(reinterpret_cast<char*>(pointer), value);
 }
 
 }  // namespace quorate::wire

@@ -81,8 +81,7 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.other_size = source.getOtherSize();
     read.retimings = source.getRetimings();
     read.uptime_ms = source.getUptimeMs();
-    read.token_epoch = source.getTokenEpoch();
-    require(read.token_epoch <= consensus::max_epoch, "epoch out of range");
+    read.token_epoch = sound_epoch(source.getTokenEpoch());
     read.recovered = source.getRecovered();
     read.empty = source.getEmpty();
     read.only_joins = source.getOnlyJoins();

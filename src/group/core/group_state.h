@@ -66,8 +66,7 @@ struct GroupState {
     }
     const MemberRecord* find(MemberId id) const {
         if (machine) return machine->find_member(id);
-        const auto found = std::find_if(members_met.begin(), members_met.end(),
-                                        [&](const auto& member) { return member.id == id; });
+        const auto found = std::ranges::find(members_met, id, &MemberRecord::id);
         return found == members_met.end() ? nullptr : &*found;
     }
     bool has(MemberId id) const { return find(id) != nullptr; }

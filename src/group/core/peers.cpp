@@ -8,12 +8,10 @@ namespace quorate::group {
 Peer& Peers::at(MemberId id, Nanos now) {
     if (Peer* known = look_up(id)) return *known;
     if (peers_.size() >= most_) {
-        const auto oldest =
-            std::min_element(peers_.begin(), peers_.end(), [](const auto& a, const auto& b) {
-                return std::pair(a.second.kept, a.second.heard_at) <
-                       std::pair(b.second.kept, b.second.heard_at);
-            });
-        peers_.erase(oldest);
+        const auto worth = [](const auto& each) {
+            return std::pair(each.second.kept, each.second.heard_at);
+        };
+        peers_.erase(std::ranges::min_element(peers_, {}, worth));
     }
     Peer& peer = peers_[id];
     peer.heard_at = now;
@@ -175,9 +173,7 @@ HelloTarget& Peers::add_hint(const std::string& endpoint, Nanos now) {
             const HelloTarget& target = entry.second;
             return target.hinted ? 0 : target.seed ? 3 : target.answered ? 2 : 1;
         };
-        targets_.erase(
-            std::min_element(targets_.begin(), targets_.end(),
-                             [&](const auto& a, const auto& b) { return cost(a) < cost(b); }));
+        targets_.erase(std::ranges::min_element(targets_, {}, cost));
     }
     HelloTarget& target = targets_[endpoint];
     target.added_at = now;

@@ -150,12 +150,11 @@ public:
         unknown_.erase(found);
     }
     void expire(base::Nanos now) {
-        for (auto at = unknown_.begin(); at != unknown_.end();) {
-            const RequestId serial = at->first;
-            const bool old = at->second.since + max_age < now;
-            ++at;
-            if (old) forget(serial);
-        }
+        std::erase_if(unknown_, [&](const auto& each) {
+            const bool is_old = each.second.since + max_age < now;
+            if (is_old) bytes_ -= each.second.command.size();
+            return is_old;
+        });
     }
     /// Returns the lowest number of a kept request whose outcome is still unknown, or `next` if
     /// that is lower or there is none. First drops the requests that are more than half a

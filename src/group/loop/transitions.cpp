@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "group/membership/carried_state.h"
-#include "group/membership/discovery_rules.h"
 
 namespace quorate::group {
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "group/machines/checkpoint_driver.h"
-
 namespace quorate::group {
 
 void MachinePublisher::on_turn(Syncs& syncs, std::span<const io::LocalReplica> replicas) {

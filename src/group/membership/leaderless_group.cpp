@@ -39,8 +39,7 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
     if (context_.life.is_leaving() || peer.is_dead() || !peer.same_spec) return false;
     out_of_touch_.erase(peer.address.endpoint);
     std::vector<MemberRecord>& members = group_.members_met;
-    const auto known = std::find_if(members.begin(), members.end(),
-                                    [&](const auto& member) { return member.id == from.sender; });
+    const auto known = std::ranges::find(members, from.sender, &MemberRecord::id);
     if (known != members.end()) {
         known->endpoint = peer.address.endpoint;
         return false;
@@ -70,8 +69,7 @@ void LeaderlessGroup::remove_member(MemberId id, Departure reason) {
     const bool dead = peers_.is_dead(id) || reason == Departure::left;
     if (dead) out_of_touch_.erase(sender_.endpoint_of(id));
     std::vector<MemberRecord>& members = group_.members_met;
-    const auto found = std::find_if(members.begin(), members.end(),
-                                    [&](const auto& member) { return member.id == id; });
+    const auto found = std::ranges::find(members, id, &MemberRecord::id);
     if (id == context_.self || found == members.end()) return;
     const MemberRecord member = *found;
     members.erase(found);
@@ -89,8 +87,7 @@ void LeaderlessGroup::remove_member(MemberId id, Departure reason) {
 
 void LeaderlessGroup::shows(MemberId id, const std::vector<Property>& properties) {
     peers_.shows(id, properties);
-    const auto member = std::find_if(group_.members_met.begin(), group_.members_met.end(),
-                                     [&](const MemberRecord& each) { return each.id == id; });
+    const auto member = std::ranges::find(group_.members_met, id, &MemberRecord::id);
     if (member != group_.members_met.end()) show(*member, properties);
 }
 

@@ -12,9 +12,7 @@ void Properties::set(const io::SetProperty& command) {
 }
 
 bool Properties::assign(const Property& wanted) {
-    const auto at = std::lower_bound(
-        own_.begin(), own_.end(), wanted.name,
-        [](const Property& each, const std::string& name) { return each.name < name; });
+    const auto at = std::ranges::lower_bound(own_, wanted.name, {}, &Property::name);
     const bool known = at != own_.end() && at->name == wanted.name;
     if (known && wanted.value.empty()) {
         own_.erase(at);

@@ -1,7 +1,5 @@
 #include "group/messages/message_drain.h"
 
-#include <algorithm>
-
 namespace quorate::group {
 
 namespace {

@@ -198,8 +198,7 @@ void MessageOrder::forget_one() {
         return std::pair(!each.second.departed, each.second.heard_at);
     });
     forgot_ |= !oldest->second.departed;
-    drop_all(oldest->second);
-    senders_.erase(oldest);
+    forget(oldest->first);
 }
 
 void MessageOrder::drop(Sender& sender, std::map<std::uint64_t, Held>::iterator held) {

@@ -66,8 +66,7 @@ void Messages::send(MemberId to, wire::AppMessage::Address address, RequestId re
     const raft::Term term = former_term(leader_term);
     // A frame has one term, and the flush of all batches keeps the messages in their order.
     if (!batches_.empty() && batches_.front().former_term != term) flush();
-    auto batch = std::find_if(batches_.begin(), batches_.end(),
-                              [&](const Batch& each) { return each.to == to; });
+    auto batch = std::ranges::find(batches_, to, &Batch::to);
     if (batch == batches_.end()) {
         batch = batches_.emplace(batches_.end());
         batch->to = to;
@@ -89,8 +88,7 @@ void Messages::flush() {
 }
 
 bool Messages::send_alone(MemberId to, wire::AppMessage message, raft::Term leader_term) {
-    const auto before = std::find_if(batches_.begin(), batches_.end(),
-                                     [&](const Batch& each) { return each.to == to; });
+    const auto before = std::ranges::find(batches_, to, &Batch::to);
     if (before != batches_.end()) {
         flush(*before);
         batches_.erase(before);
@@ -374,15 +372,12 @@ void Messages::starts_again(MemberId id) {
 
 std::uint64_t Messages::drop_waiting(MemberId sender) {
     std::uint64_t lost = 0;
-    for (auto next = waiting_.begin(); next != waiting_.end();) {
-        if (next->header.sender != sender) {
-            ++next;
-            continue;
-        }
-        waiting_bytes_ -= bytes_of(next->messages);
-        lost += next->lost + next->messages.messages.size();
-        next = waiting_.erase(next);
-    }
+    std::erase_if(waiting_, [&](const Waiting& each) {
+        if (each.header.sender != sender) return false;
+        waiting_bytes_ -= bytes_of(each.messages);
+        lost += each.lost + each.messages.messages.size();
+        return true;
+    });
     return lost;
 }
 

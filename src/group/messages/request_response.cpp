@@ -26,9 +26,7 @@ void RequestResponse::ask(io::Ask& command) {
 }
 
 void RequestResponse::answer(io::Answer& command) {
-    const auto question =
-        std::find_if(waiting_.begin(), waiting_.end(),
-                     [&](const Waiting& waiting) { return waiting.question == command.question; });
+    const auto question = std::ranges::find(waiting_, command.question, &Waiting::question);
     if (question == waiting_.end() || !group_.has(question->from)) {
         context_.failed(
             command.request, ErrorCode::too_late,

@@ -1,6 +1,7 @@
 #include "group/voting/own_votes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/ids.h"
 #include "group/voting/poll_audit_log.h"
@@ -112,9 +113,8 @@ void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
 /// The component can vote before this member has applied the OpenPoll entry, because the poll's
 /// requester may apply the entry first and send the poll's id to this member's component.
 void OwnVotes::cast_early() {
-    std::vector<EarlyVote> early;
-    early.swap(early_votes_);
-    for (const EarlyVote& vote : early) cast_until(vote.command, vote.wait_until);
+    for (const EarlyVote& vote : std::exchange(early_votes_, {}))
+        cast_until(vote.command, vote.wait_until);
 }
 
 void OwnVotes::fail_early(ErrorCode code, const std::string& why) {
