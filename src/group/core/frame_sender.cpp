@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/variants.h"
+
 namespace quorate::group {
 
 namespace {
@@ -19,14 +21,9 @@ constexpr std::size_t least_overtaken_bytes = 64 << 10;
 bool is_sign_of_life(const wire::Body& body) {
     const auto* raft = std::get_if<wire::RaftFrame>(&body);
     if (raft != nullptr) return raft::is_sign_of_life(raft->message);
-    return std::holds_alternative<wire::Hello>(body) ||
-           std::holds_alternative<wire::HelloReply>(body) ||
-           std::holds_alternative<wire::FoundingProposal>(body) ||
-           std::holds_alternative<wire::FoundingAck>(body) ||
-           std::holds_alternative<wire::KeepSession>(body) ||
-           std::holds_alternative<wire::SessionKept>(body) ||
-           std::holds_alternative<wire::KeepClients>(body) ||
-           std::holds_alternative<wire::ClientsKept>(body);
+    return base::is_one_of<wire::Hello, wire::HelloReply, wire::FoundingProposal, wire::FoundingAck,
+                           wire::KeepSession, wire::SessionKept, wire::KeepClients,
+                           wire::ClientsKept>(body);
 }
 
 }  // namespace

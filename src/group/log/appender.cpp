@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/variants.h"
 #include "registry/transaction.h"
 
 namespace quorate::group {
@@ -58,8 +59,8 @@ bool is_for_machine(const consensus::Command& command) {
 /// checkpoints are `application` entries, whose data witnesses do not receive. All other commands
 /// are replicated to witnesses in full.
 raft::EntryKind kind_of(const consensus::Command& command) {
-    const bool is_of_clients = std::holds_alternative<consensus::OpenClient>(command) ||
-                               std::holds_alternative<consensus::CloseClient>(command);
+    const bool is_of_clients =
+        base::is_one_of<consensus::OpenClient, consensus::CloseClient>(command);
     return consensus::can_be_repeated(command) || is_of_clients || is_for_machine(command)
                ? raft::EntryKind::application
                : raft::EntryKind::command;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/variants.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -12,12 +13,10 @@ namespace {
 bool may_change_attendance(const raft::Entry& entry) {
     if (entry.kind != raft::EntryKind::command) return false;
     const Result<consensus::Command> command = consensus::decode(entry.data);
-    return command && (consensus::is_of_the_roster(*command) ||
-                       std::holds_alternative<consensus::SetProperties>(*command) ||
-                       std::holds_alternative<consensus::Resize>(*command) ||
-                       std::holds_alternative<consensus::FinishResize>(*command) ||
-                       std::holds_alternative<consensus::RaiseLevel>(*command) ||
-                       std::holds_alternative<consensus::RaiseEpoch>(*command));
+    return command &&
+           (consensus::is_of_the_roster(*command) ||
+            base::is_one_of<consensus::SetProperties, consensus::Resize, consensus::FinishResize,
+                            consensus::RaiseLevel, consensus::RaiseEpoch>(*command));
 }
 
 raft::Index first_unapplied(const GroupState& group) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/variants.h"
 #include "consensus/ordered_bytes.h"
 
 namespace quorate::group {
@@ -319,8 +320,7 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     } else {
         if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
         inside_.forwarder->add(origin.serial, bytes);
-        if (std::holds_alternative<consensus::CastVote>(command) ||
-            std::holds_alternative<consensus::CancelAction>(command))
+        if (base::is_one_of<consensus::CastVote, consensus::CancelAction>(command))
             pending.has_copy = inside_.forwarder->send_copy_ahead(bytes);
     }
     if (can_be_repeated) pending.command = std::move(bytes);

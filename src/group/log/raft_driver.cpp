@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/variants.h"
 #include "codec/snapshot_image.h"
 
 namespace quorate::group {
@@ -23,24 +24,17 @@ std::size_t log_bytes_in(const raft::Message& message) {
 /// Returns whether a member loses nothing if it installs a snapshot instead of applying the entry
 /// with this effect. A message or a poll's result exists only in the log.
 bool is_covered_by_snapshot(const consensus::Effect& effect) {
-    return std::holds_alternative<consensus::CommandStored>(effect) ||
-           std::holds_alternative<consensus::Repeated>(effect) ||
-           std::holds_alternative<consensus::RegistryChanged>(effect) ||
-           std::holds_alternative<consensus::RosterJoined>(effect) ||
-           std::holds_alternative<consensus::RosterLeft>(effect) ||
-           std::holds_alternative<consensus::RosterMoved>(effect) ||
-           std::holds_alternative<consensus::RosterChanged>(effect);
+    return base::is_one_of<consensus::CommandStored, consensus::Repeated,
+                           consensus::RegistryChanged, consensus::RosterJoined,
+                           consensus::RosterLeft, consensus::RosterMoved, consensus::RosterChanged>(
+        effect);
 }
 
 /// Returns whether applying the entry with this effect again would repeat an event.
 bool is_reported_to_component(const consensus::Effect& effect) {
-    return std::holds_alternative<consensus::Ordered>(effect) ||
-           std::holds_alternative<consensus::PollOpened>(effect) ||
-           std::holds_alternative<consensus::PollClosed>(effect) ||
-           std::holds_alternative<consensus::ActionOff>(effect) ||
-           std::holds_alternative<consensus::RosterJoined>(effect) ||
-           std::holds_alternative<consensus::RosterLeft>(effect) ||
-           std::holds_alternative<consensus::RosterChanged>(effect);
+    return base::is_one_of<consensus::Ordered, consensus::PollOpened, consensus::PollClosed,
+                           consensus::ActionOff, consensus::RosterJoined, consensus::RosterLeft,
+                           consensus::RosterChanged>(effect);
 }
 
 /// How long before a crash an event may have been posted, and still be repeated after the restart.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/variants.h"
 #include "consensus/ordered_bytes.h"
 #include "group/membership/discovery_rules.h"
 #include "support/reserved_properties.h"
@@ -23,14 +24,8 @@ bool wants_result(const io::Command& command) {
 
 /// Returns whether `command` is available only in a coordinated group.
 bool needs_a_leader(const io::Command& command) {
-    return !std::holds_alternative<io::SendToGroup>(command) &&
-           !std::holds_alternative<io::SendToMember>(command) &&
-           !std::holds_alternative<io::Ask>(command) &&
-           !std::holds_alternative<io::Answer>(command) &&
-           !std::holds_alternative<io::Publish>(command) &&
-           !std::holds_alternative<io::Subscribe>(command) &&
-           !std::holds_alternative<io::SetProperty>(command) &&
-           !std::holds_alternative<io::LeaveGroup>(command);
+    return !base::is_one_of<io::SendToGroup, io::SendToMember, io::Ask, io::Answer, io::Publish,
+                            io::Subscribe, io::SetProperty, io::LeaveGroup>(command);
 }
 
 /// Returns whether `command` must be queued while this member joins the group for the first time.
@@ -38,12 +33,9 @@ bool needs_a_leader(const io::Command& command) {
 /// their own queue in the Proposer, a retry refers to a request made after joining, Resign,
 /// SetPriority and SetReady are local, and ContinueAlone must not outlast its statement.
 bool waits_for_join(const io::Command& command) {
-    return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
-           !std::holds_alternative<io::RetryOrdered>(command) &&
-           !std::holds_alternative<io::Resign>(command) &&
-           !std::holds_alternative<io::SetPriority>(command) &&
-           !std::holds_alternative<io::SetReady>(command) &&
-           !std::holds_alternative<io::ContinueAlone>(command);
+    return needs_a_leader(command) &&
+           !base::is_one_of<io::SendTransaction, io::RetryOrdered, io::Resign, io::SetPriority,
+                            io::SetReady, io::ContinueAlone>(command);
 }
 
 /// Returns the data of an unreplicated message, question or answer, which is put into a frame as it
@@ -396,8 +388,7 @@ void CommandHandler::on_command(io::Command& command, std::unique_ptr<StagedCopy
     // to existing polls, so they need not wait behind a new timed action that is queued until the
     // voters' wall clocks have been measured.
     const bool overtakes =
-        has_reached_leader_ && (std::holds_alternative<io::SendVote>(command) ||
-                                std::holds_alternative<io::CallOffAction>(command));
+        has_reached_leader_ && base::is_one_of<io::SendVote, io::CallOffAction>(command);
     if (waits && !overtakes && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;

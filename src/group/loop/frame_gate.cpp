@@ -2,31 +2,28 @@
 
 #include <utility>
 
+#include "base/variants.h"
+
 namespace quorate::group {
 
 namespace {
 
-template <class... Bodies>
-bool is_one_of(const wire::Body& body) {
-    return (std::holds_alternative<Bodies>(body) || ...);
-}
-
 /// Returns whether `body` is addressed to an endpoint, and so carries no receiver id.
 bool is_to_anyone(const wire::Body& body) {
-    return is_one_of<wire::Hello, wire::Beacon, wire::Inspect>(body);
+    return base::is_one_of<wire::Hello, wire::Beacon, wire::Inspect>(body);
 }
 
 /// Returns whether `body` is a kind of frame that leaderless groups use.
 bool is_of_a_leaderless_group(const wire::Body& body) {
-    return is_one_of<wire::Hello, wire::HelloReply, wire::AppMessages, wire::Properties,
-                     wire::Farewell, wire::Beacon, wire::Inspect, wire::Inspection>(body);
+    return base::is_one_of<wire::Hello, wire::HelloReply, wire::AppMessages, wire::Properties,
+                           wire::Farewell, wire::Beacon, wire::Inspect, wire::Inspection>(body);
 }
 
 bool is_of_an_incarnation(const wire::Body& body) {
-    return is_one_of<wire::RaftFrame, wire::Proposals, wire::ProposalReply, wire::Sync,
-                     wire::SyncReply, wire::KeepSession, wire::SessionKept, wire::AppMessages,
-                     wire::KeepClients, wire::ClientsKept, wire::MirrorRequest, wire::MirrorBlock>(
-        body);
+    return base::is_one_of<wire::RaftFrame, wire::Proposals, wire::ProposalReply, wire::Sync,
+                           wire::SyncReply, wire::KeepSession, wire::SessionKept, wire::AppMessages,
+                           wire::KeepClients, wire::ClientsKept, wire::MirrorRequest,
+                           wire::MirrorBlock>(body);
 }
 
 }  // namespace

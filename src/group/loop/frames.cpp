@@ -1,5 +1,6 @@
 #include "group/loop/frames.h"
 
+#include "base/variants.h"
 #include "group/membership/discovery_rules.h"
 
 namespace quorate::group {
@@ -389,8 +390,7 @@ void FrameHandler::take_raft(const wire::Header& from, const raft::Message& mess
     } else {
         if (!parts_.older_peers.may_hear(from.sender)) return;
         if (inside_->stuck_leader.ignores(message, now())) return;
-        const bool is_reply = std::holds_alternative<raft::AppendReply>(message) ||
-                              std::holds_alternative<raft::SnapshotReply>(message);
+        const bool is_reply = base::is_one_of<raft::AppendReply, raft::SnapshotReply>(message);
         // The sender is either outdated or has continued alone too, which its HelloReply shows.
         if (!is_reply && parts_.pair.is_sole_voter())
             return parts_.discovery.verify(parts_.sender.endpoint_of(from.sender));

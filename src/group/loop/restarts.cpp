@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/variants.h"
+
 namespace quorate::group {
 
 namespace {
@@ -50,8 +52,7 @@ bool RestartHandler::is_of_accepted_start(const io::FrameArrived& arrived,
         // A member without a data directory skips this check for most frames (run_of() returns 0).
         // It still checks application messages and Farewells (leave messages), because those must
         // never be attributed to the wrong process.
-        const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
-                                   std::holds_alternative<wire::Farewell>(frame.body);
+        const bool is_of_one_run = base::is_one_of<wire::AppMessages, wire::Farewell>(frame.body);
         if (from.run >= (is_of_one_run ? parts_.sender.addressed_run_of(from.sender)
                                        : parts_.sender.run_of(from.sender)))
             return true;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "base/variants.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
 #include "group/membership/founders.h"
@@ -137,8 +138,7 @@ bool QuorumWatch::hears_quorum() const {
 
 void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
     const Nanos now = context_.now();
-    if (std::holds_alternative<raft::Append>(message) ||
-        std::holds_alternative<raft::InstallSnapshot>(message)) {
+    if (base::is_one_of<raft::Append, raft::InstallSnapshot>(message)) {
         // A leader that cannot hear this member evicts it, but still sends it an occasional frame
         // (Links::reaches()). So one frame does not show that this member has a leader: require two
         // within election_max.
@@ -440,8 +440,7 @@ bool QuorumWatch::was_used(raft::Index up_to) const {
         if (entry.kind != raft::EntryKind::command) continue;
         const auto command = consensus::decode(entry.data);
         used = command && !consensus::is_of_the_roster(*command) &&
-               !std::holds_alternative<consensus::RaiseLevel>(*command) &&
-               !std::holds_alternative<consensus::RaiseEpoch>(*command);
+               !base::is_one_of<consensus::RaiseLevel, consensus::RaiseEpoch>(*command);
     }
     return used;
 }
