@@ -11,16 +11,13 @@ constexpr std::size_t most_by_name = 8;
 }  // namespace
 
 void FormerLeases::back(MemberId leader, Term term, Nanos until) {
-    const auto known = std::find_if(backed_.begin(), backed_.end(),
-                                    [&](const Backed& each) { return each.leader == leader; });
+    const auto known = std::ranges::find(backed_, leader, &Backed::leader);
     if (known != backed_.end()) {
         *known = {leader, term, until};
         return;
     }
     if (backed_.size() == most_by_name) {
-        const auto oldest =
-            std::min_element(backed_.begin(), backed_.end(),
-                             [](const Backed& a, const Backed& b) { return a.until < b.until; });
+        const auto oldest = std::ranges::min_element(backed_, {}, &Backed::until);
         hear(oldest->until);
         backed_.erase(oldest);
     }

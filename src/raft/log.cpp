@@ -139,9 +139,7 @@ Index Log::configuration_index() const {
 const Configuration& Log::configuration_at(Index index) const {
     QUORATE_CHECK(index >= configurations_.front().since,
                   "cannot look up a configuration at a compacted index");
-    const auto after =
-        std::upper_bound(configurations_.begin(), configurations_.end(), index,
-                         [](Index at, const Standing& standing) { return at < standing.since; });
+    const auto after = std::ranges::upper_bound(configurations_, index, {}, &Standing::since);
     return *std::prev(after)->configuration;
 }
 

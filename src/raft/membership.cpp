@@ -107,8 +107,7 @@ bool Raft::continue_alone(Moment now, unsigned side, Payload command) {
 }
 
 bool Raft::is_stopping(MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    return found != leading_.progress.end() && found->second.stopping;
+    return progress_of(id).stopping;
 }
 
 /// A follower's progress exists as long as it is in the latest configuration.

@@ -109,9 +109,8 @@ Nanos Raft::lease_until() const {
     };
     return quorum_value(configuration(), base::long_ago, [&](MemberId id) {
         if (id == options_.self) return end(leading_.own_sent, leading_.own_promised_for);
-        const auto found = leading_.progress.find(id);
-        if (found == leading_.progress.end()) return base::long_ago;
-        return end(found->second.promised_sent, found->second.promised_for);
+        const Progress& progress = progress_of(id);
+        return end(progress.promised_sent, progress.promised_for);
     });
 }
 

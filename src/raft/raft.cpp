@@ -164,9 +164,7 @@ void Raft::truncate_log(Index from) {
 void Raft::persisted(Moment now, Index last_persisting, Term term) {
     // A lone voter has its own vote on disk before it leads: else it could lead twice in a term.
     if (role_ == Role::candidate && term >= hard_state_.term && won(now)) become_leader(now);
-    const auto done =
-        std::find_if(persisting_.begin(), persisting_.end(),
-                     [&](const Persisting& record) { return record.last == last_persisting; });
+    const auto done = std::ranges::find(persisting_, last_persisting, &Persisting::last);
     if (done == persisting_.end()) return;
     if (done->idle_outputs == 0) {
         const Nanos took = now.monotonic - done->since;
@@ -261,8 +259,7 @@ bool Raft::is_saving_hard_state() const {
 
 bool Raft::is_disk_stalled(MemberId id) const {
     if (id == options_.self) return disk_stalled_;
-    const auto found = leading_.progress.find(id);
-    return found != leading_.progress.end() && found->second.disk_stalled;
+    return progress_of(id).disk_stalled;
 }
 
 Entries Raft::compact(Index index, State state, std::size_t keep) {
@@ -307,25 +304,27 @@ bool Raft::established() const {
     return role_ == Role::leader && commit_index_ >= leading_.first_own_index;
 }
 
-Nanos Raft::heard_at(MemberId id) const {
+const Raft::Progress& Raft::progress_of(MemberId id) const {
+    static const Progress unknown{};
     const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? base::long_ago : found->second.heard;
+    return found == leading_.progress.end() ? unknown : found->second;
+}
+
+Nanos Raft::heard_at(MemberId id) const {
+    return progress_of(id).heard;
 }
 
 Nanos Raft::heard_promptly_at(MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? base::long_ago : found->second.heard_promptly;
+    return progress_of(id).heard_promptly;
 }
 
 Index Raft::match_index(MemberId id) const {
     if (role_ == Role::leader && id == options_.self) return persisted_;
-    const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? 0 : found->second.match;
+    return progress_of(id).match;
 }
 
 std::size_t Raft::bytes_in_flight(MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? 0 : found->second.in_flight_bytes;
+    return progress_of(id).in_flight_bytes;
 }
 
 bool Raft::paced(Moment now, MemberId id) const {
@@ -335,9 +334,7 @@ bool Raft::paced(Moment now, MemberId id) const {
 }
 
 bool Raft::caught_up(Moment now, MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    if (found == leading_.progress.end()) return false;
-    const Progress& progress = found->second;
+    const Progress& progress = progress_of(id);
     // Under load it is always a few entries behind: what counts is that it closes its rounds.
     const bool closes_rounds =
         progress.round_was_quick && now.monotonic - progress.round_began <

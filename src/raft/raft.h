@@ -416,6 +416,8 @@ private:
 
     // ---- replication_leader.cpp ----
     struct Progress;
+    /// Returns the progress of the follower `id`, or the defaults if this member has none for it.
+    const Progress& progress_of(MemberId id) const;
     void tick_leader(Moment now);
     void flush_leader(Moment now);
     bool flush_follower(Moment now, MemberId id, Progress& progress);
@@ -484,7 +486,6 @@ private:
     void hand_on_if_ready(Moment now);
     void tick_transfer(Moment now);
     void hand_on_to_preferred(Moment now);
-    Attention attention_of(MemberId id) const;
     bool relieves(MemberId id) const;
 
     /// For the exploration, which must tell whether it has been somewhere before

@@ -1,6 +1,5 @@
 // Linearizable reads without a log entry (section 6.4): by one round of heartbeats for all reads
 // that wait (ReadIndex).
-#include <algorithm>
 
 #include "raft/quorum.h"
 #include "raft/raft.h"
@@ -30,11 +29,8 @@ void Raft::confirm_reads(Moment now) {
     if (leading_.reads.empty() || !established()) return;
     const Nanos confirmed = quorum_value(configuration(), base::long_ago, [&](MemberId id) {
         if (id == options_.self) return now.elapsed;
-        const auto found = leading_.progress.find(id);
-        if (found == leading_.progress.end() || !fresh(now, found->second.promised_sent)) {
-            return base::long_ago;
-        }
-        return found->second.promised_sent;
+        const Nanos sent = progress_of(id).promised_sent;
+        return fresh(now, sent) ? sent : base::long_ago;
     });
     while (!leading_.reads.empty() && leading_.reads.front().since <= confirmed) {
         reads_ready_.push_back({leading_.reads.front().read, commit_index_});

@@ -54,10 +54,7 @@ void Raft::tick_leader(Moment now) {
 Nanos Raft::quorum_heard_at(Moment now) const {
     return quorum_value(configuration(), base::long_ago, [&](MemberId id) {
         if (id == options_.self) return now.monotonic;
-        const auto found = leading_.progress.find(id);
-        const Nanos heard =
-            found == leading_.progress.end() ? base::long_ago : found->second.heard_promptly;
-        return std::max(heard, leading_.since.monotonic);
+        return std::max(heard_promptly_at(id), leading_.since.monotonic);
     });
 }
 
@@ -407,9 +404,7 @@ void Raft::on_rejected(Moment now, Progress& progress, const AppendReply& reply)
 void Raft::evaluate_commit(Moment now) {
     const Index index = quorum_value(configuration(), commit_index_, [&](MemberId id) {
         if (id == options_.self) return persisted_;
-        const auto found = leading_.progress.find(id);
-        if (found == leading_.progress.end()) return Index{0};
-        const Progress& progress = found->second;
+        const Progress& progress = progress_of(id);
         return fresh(now, progress.promised_sent, progress.promised_for) ? progress.match
                                                                          : Index{0};
     });

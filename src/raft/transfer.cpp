@@ -34,8 +34,8 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
         // Of those that can take over the most wanted; then who holds most, and was heard last.
         const auto merit = [&](MemberId id) {
             return std::tuple(!is_dead(id), may_take_over(now, id), caught_up(now, id),
-                              wish_of(id) >= 0, attention_of(id) != Attention::lapsed, wish_of(id),
-                              match_index(id), heard_at(id));
+                              wish_of(id) >= 0, progress_of(id).attention != Attention::lapsed,
+                              wish_of(id), match_index(id), heard_at(id));
         };
         for (const MemberId& id : voters) {
             if (id == options_.self || configuration().is_witness(id)) continue;
@@ -54,31 +54,22 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
 
 /// Returns the time that `target` gets to catch up, and again to request votes. Each needs a write.
 Nanos Raft::transfer_timeout(MemberId target) const {
-    const auto found = leading_.progress.find(target);
-    return options_.election_max +
-           (found == leading_.progress.end() ? Nanos{} : allowance_for(found->second.write_time));
+    return options_.election_max + allowance_for(progress_of(target).write_time);
 }
 
 bool Raft::may_take_over(Moment now, MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    return found != leading_.progress.end() && found->second.promises &&
-           fresh(now, found->second.promised_sent);
+    const Progress& progress = progress_of(id);
+    return progress.promises && fresh(now, progress.promised_sent);
 }
 
 int Raft::wish_of(MemberId id) const {
     if (id == options_.self) return declines_ ? -1 : options_.priority;
-    const auto found = leading_.progress.find(id);
-    if (found == leading_.progress.end()) return 0;
-    return found->second.declines ? -1 : found->second.priority;
-}
-
-Attention Raft::attention_of(MemberId id) const {
-    const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? Attention::unknown : found->second.attention;
+    const Progress& progress = progress_of(id);
+    return progress.declines ? -1 : progress.priority;
 }
 
 bool Raft::relieves(MemberId id) const {
-    return is_silent_ && attention_of(id) == Attention::attentive && wish_of(id) >= 0;
+    return is_silent_ && progress_of(id).attention == Attention::attentive && wish_of(id) >= 0;
 }
 
 void Raft::hand_on_if_ready(Moment now) {
@@ -118,7 +109,9 @@ MemberId Raft::preferred(Moment now) const {
     if (leading_.transfer && relieves(leading_.transfer->target)) return leading_.transfer->target;
     MemberId best;
     const int own = wish_of(options_.self);
-    const auto has_lapsed = [&](MemberId id) { return attention_of(id) == Attention::lapsed; };
+    const auto has_lapsed = [&](MemberId id) {
+        return progress_of(id).attention == Attention::lapsed;
+    };
     const auto outranks = [&](MemberId id) {
         return wish_of(id) > own && (declines_ || !has_lapsed(id));
     };

@@ -82,8 +82,7 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
     const bool rehearsing = role_ == Role::pre_candidate;
     const Term asked = hard_state_.term + (rehearsing ? 1 : 0);
     if (reply.pre_vote != rehearsing || reply.term != asked) return;
-    const auto known = std::find_if(campaign_.grants.begin(), campaign_.grants.end(),
-                                    [&](const Grant& grant) { return grant.voter == from; });
+    const auto known = std::ranges::find(campaign_.grants, from, &Grant::voter);
     if (known == campaign_.grants.end()) {
         campaign_.grants.push_back({from, reply.sent, reply.promised_for});
     } else if (reply.sent >= known->sent) {
