@@ -186,7 +186,7 @@ struct FoundingAck {
     std::uint64_t highest_epoch = 0;
     Introduction self;
     base::Nanos sent{};
-    std::uint32_t wall_seconds = 0;  ///< the sender's CLOCK_REALTIME; 0 if not reported
+    std::uint32_t wall_seconds = 0;  ///< the sender's CLOCK_REALTIME
 };
 /// It is founded: the state at index 0.
 struct FoundingDone {
@@ -220,11 +220,10 @@ struct JoinReply {
 
 /// The group's own time, from its leader to one follower (group/voting/group_clock.h).
 struct Tick {
-    base::Nanos told{};          ///< group time when the frame left
-    base::Nanos strayed{};       ///< GroupTime::strayed
-    base::Nanos asked{};         ///< the follower's raw clock when it sent its last answer
-    base::Nanos heard{};         ///< group time when that came; 0: there is none
-    bool takes_reports = false;  ///< the leader advances its clock to a later ClockReport
+    base::Nanos told{};     ///< group time when the frame left
+    base::Nanos strayed{};  ///< GroupTime::strayed
+    base::Nanos asked{};    ///< the follower's raw clock when it sent its last answer
+    base::Nanos heard{};    ///< group time when that came; 0: there is none
     std::optional<base::ClockMedian> median = {};    ///< of the wall clocks, relative to group time
     ActionClock wall_clock = ActionClock::realtime;  ///< the clock that `median` describes
     bool operator==(const Tick&) const = default;

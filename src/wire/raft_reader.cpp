@@ -161,9 +161,11 @@ std::optional<Tick> FrameReader::tick(capn::Tick::Reader source) {
     const bool sound = is_sound_time(source.getToldNs()) && is_sound_time(source.getStrayedNs()) &&
                        is_sound_time(source.getAskedNs()) && is_sound_time(source.getHeardNs());
     if (!sound) return std::nullopt;
-    return Tick{base::Nanos(source.getToldNs()),   base::Nanos(source.getStrayedNs()),
-                base::Nanos(source.getAskedNs()),  base::Nanos(source.getHeardNs()),
-                source.getTakesReports(),          median_in(source),
+    return Tick{base::Nanos(source.getToldNs()),
+                base::Nanos(source.getStrayedNs()),
+                base::Nanos(source.getAskedNs()),
+                base::Nanos(source.getHeardNs()),
+                median_in(source),
                 wall_clock_kind(source.getIsTai())};
 }
 

@@ -155,18 +155,8 @@ void RestartHandler::await_objection(const wire::Header& from, const wire::Hello
 }
 
 bool RestartHandler::withstands_objection(const wire::Header& from, const wire::HelloReply& reply) {
-    if (!inside_) return true;
-    if (from.token == 0 || context_.start().token == 0) {
-        // The sender or this member has no start token, so only run numbers can be compared.
-        if (!is_outdated_copy(from)) return true;
-        // The peer knows a higher run number for this member's id, so this process must stop. If
-        // the group has admitted this process, the higher number may come from a clone, and this
-        // directory may be the original. So permanently mark the directory as a copy only if this
-        // process was not admitted.
-        context_.life.is_admitted() ? transitions_.refuse(copied_directory, from.sender)
-                                    : retire_copied_directory(from.sender);
-        return false;
-    }
+    // Only a member with a data directory has a start token, and can make or receive an objection.
+    if (!inside_ || from.token == 0 || context_.start().token == 0) return true;
     const wire::Provenance& theirs = reply.provenance;
     if (theirs.objection == wire::Objection::none || from.incarnation != group_.incarnation())
         return true;

@@ -161,7 +161,7 @@ void GroupClock::hear(MemberId follower, Nanos its_raw, const Moment& now) {
 
 wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
     notice_sleep(now);
-    wire::Tick tick{.told = time_.read(now.raw), .strayed = time_.strayed, .takes_reports = true};
+    wire::Tick tick{.told = time_.read(now.raw), .strayed = time_.strayed};
     const auto answer = answers_.find(follower);
     if (answer != answers_.end()) {
         tick.asked = answer->second.asked;
@@ -197,7 +197,7 @@ void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& no
         measured.high =
             tick.heard - tick.asked + GroupTime::grown(now.raw - tick.asked, drift_ppm_);
     }
-    is_ahead_ = answered && tick.takes_reports && is_ahead_of(measured.high, now);
+    is_ahead_ = answered && is_ahead_of(measured.high, now);
     if (is_ahead_) return;
     const std::optional<Nanos> error = time_.error_at(now);
     if (error && term == time_.term && tick.strayed == time_.strayed) {

@@ -199,7 +199,7 @@ inline std::vector<Body> bodies_of_level_5() {
     for (Body& body : raft_bodies()) {
         RaftFrame& frame = std::get<RaftFrame>(body);
         if (std::holds_alternative<raft::Append>(frame.message)) {
-            frame.tick = Tick{Nanos(64), Nanos(65), Nanos(66), Nanos(67), true};
+            frame.tick = Tick{Nanos(64), Nanos(65), Nanos(66), Nanos(67)};
         } else if (std::holds_alternative<raft::AppendReply>(frame.message) ||
                    std::holds_alternative<raft::ElectionReply>(frame.message)) {
             frame.clock = report;
