@@ -6,8 +6,11 @@
 
 namespace quorate::tutorial {
 
-/// A code block that starts with ```LANGUAGE WORD…. A comment in docs/tutorials/tutorial.md
-/// explains the WORD arguments.
+/// A code block that starts with ```LANGUAGE WORD…. The words select the action:
+/// - A file name: save the block to that file.
+/// - sh: run the commands to completion. With "everywhere", run them on both hosts.
+/// - sh TERMINAL: run the commands in that terminal, and leave the last one running.
+/// - text TERMINAL: expect these lines in that terminal. With "without OTHER", stop OTHER first.
 struct Block {
     std::string language;
     std::vector<std::string> words;
