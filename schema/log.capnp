@@ -5,7 +5,7 @@
 # its length.
 #
 # Command.version and State.version identify the format of the remaining fields:
-#   1  first version; not frozen before the first release.
+#   1  first version
 # All members must apply an entry identically. So a field may be appended to a struct under the same
 # version only if a member that ignores the field still reaches the same state. Any other change,
 # including a new kind of command, requires a new protocol level (newest_level in

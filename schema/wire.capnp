@@ -10,7 +10,7 @@
 # little-endian).
 #
 # Protocol versions:
-#   1  first version; not frozen before the first release.
+#   1  first version
 # A field or body type may be appended under the same version if the previous release can safely ignore it,
 # or if it is sent only in groups whose protocol level includes it (Command.moveOn in log.capnp).
 # Avoid ever adding a second version, because members with different versions cannot communicate.
@@ -700,7 +700,7 @@ struct Status {
   greatestLatenessNs @16 :Int64;
   diskFull @17 :Bool;
   timing @18 :Log.Timing;  # the member's current timing; null if not reported
-  keysOmitted @19 :Bool;
+  keysOmitted @19 :Bool;  # Only 0.4.0 sets it, and it is ignored.
   joinProblem @20 :Text;
   diskStalled @21 :Bool;
   clockIsMeasured @22 :Bool;

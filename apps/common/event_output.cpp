@@ -360,7 +360,6 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["members"] = members_json(status.members, true);
     reply["quorum"] = status.quorum;
     reply["may_fail"] = status.may_fail;
-    if (status.keys_omitted) reply["keys_omitted"] = true;
     if (!status.keys_differ.empty()) reply["keys_differ"] = status.keys_differ;
     add_protocol_level(reply, status);
     if (!status.join_problem.empty()) reply["join_problem"] = status.join_problem;

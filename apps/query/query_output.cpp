@@ -317,11 +317,6 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     if (status.disk_stalled)
         text << "disk         "
              << judged(false, "stalled: this member cannot vote or store entries") << '\n';
-    if (status.keys_omitted) {
-        text << "keys         "
-             << judged(false, "none, although the component has keys: any client can write")
-             << '\n';
-    }
     if (!status.keys_differ.empty()) {
         std::string names;
         for (const std::string& name : status.keys_differ)

@@ -337,8 +337,6 @@ struct GroupStatus {
     /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that takes over once the
     /// component resigns. None if there is no such member.
     MemberId successor = {};
-    /// Only from a member of 0.4.0, through an Inspector: its Coordinator has keys, but the options of its join had none.
-    bool keys_omitted = false;
     /// The reason that this member cannot found or join the group, and the next step. Empty if it has joined, or only
     /// waits for other members to start.
     std::string join_problem = {};

@@ -152,7 +152,6 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
         read.clock_offset_error =
             std::clamp(Duration(source.getClockOffsetErrorNs()), {}, base::never);
     }
-    read.keys_omitted = source.getKeysOmitted();
     read.join_problem = sentence(source.getJoinProblem());
     read.waiting_for = sentence(source.getWaitingFor());
     read.other_leader = sentence(source.getOtherLeader());

@@ -89,7 +89,6 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
     to.setClockIsMeasured(status.clock_offset.has_value());
     to.setClockOffsetNs(status.clock_offset.value_or(Duration{}).count());
     to.setClockOffsetErrorNs(status.clock_offset_error.count());
-    to.setKeysOmitted(status.keys_omitted);
     to.setJoinProblem(as_text(status.join_problem));
     to.setWaitingFor(as_text(status.waiting_for));
     to.setOtherLeader(as_text(status.other_leader));
