@@ -61,12 +61,7 @@ Error StateMachine::above_level(const std::string& feature) const {
 
 std::string_view StateMachine::oldest_release() const {
     static_assert(newest_level == level_of_pairs, "add the first release of the new level");
-    if (level_ > newest_level) return {};
-    if (level_ >= level_of_pairs) return "0.4.0";
-    // These releases cannot lead a group in which every record states a level above their own.
-    const std::uint16_t needed = std::max(level_, level_of_all());
-    if (needed >= level_of_fleets) return "0.3.0";
-    return needed >= level_of_machine_versions ? "0.2.0" : "0.1.0";
+    return level_ > newest_level ? "" : "0.4.0";
 }
 
 void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effects& /*effects*/) {

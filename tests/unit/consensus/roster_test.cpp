@@ -172,18 +172,9 @@ TEST(Levels, AGroupNeverBeginsAtAnUnknownLevel) {
     EXPECT_EQ(StateMachine(founding).level(), usual_level);
 }
 
-TEST(Levels, TheOldestReleaseSupportsTheGroupAndItsOldestMember) {
-    Founding founding = founded_by(3, {.size = 3});
-    EXPECT_EQ(StateMachine(founding).oldest_release(), "0.3.0");
-    founding.roster[1].level = 5;
-    EXPECT_EQ(StateMachine(founding).oldest_release(), "0.2.0");
-    founding.roster[2].level = 4;
-    EXPECT_EQ(StateMachine(founding).oldest_release(), "0.1.0");
-
+TEST(Levels, TheOldestReleaseIsUnknownAboveTheNewestLevel) {
     GroupStory group(1, {.size = 3});
-    group.apply(joining(2, next_level));
-    group.leave(1);
-    EXPECT_EQ(group.machine.oldest_release(), "0.3.0");
+    EXPECT_EQ(group.machine.oldest_release(), "0.4.0");
     group.apply(RaiseLevel{next_level});
     EXPECT_EQ(group.machine.oldest_release(), "");
 }
