@@ -63,8 +63,13 @@ class OlderData : public OlderPeers {
 protected:
     /// Stops a group of older members, and updates two. Returns as soon as the level has risen.
     void update_without_node_2() {
-        start({0, 1, 2}, older_level);
+        start({0, 1}, older_level);
         create(0, "/a");
+        // Stop so soon after the Join of node 2 that the others apply it again when they restart.
+        start({2}, older_level, 0s);
+        const auto voters = [&] { return world_.process(0)->loop->raft()->configuration().voters; };
+        for (int i = 0; i < 1000 && voters().size() < 3; ++i) run_for(5ms);
+        run_for(100ms);
         world_.kill(2);
         start({0, 1}, current_level, 0s);
         const auto is_raised = [&] {

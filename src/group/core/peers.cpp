@@ -70,7 +70,7 @@ std::uint16_t Peers::level_of(MemberId id) const {
 
 bool Peers::is_present(MemberId id) const {
     const Peer* peer = find(id);
-    return peer != nullptr && !peer->is_dead() && peer->address.version != Address::outdated &&
+    return peer != nullptr && !peer->is_dead() && peer->raft_heard_at != base::long_ago &&
            !is_older(id);
 }
 

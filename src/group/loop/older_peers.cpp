@@ -128,13 +128,15 @@ bool OlderPeers::may_hear(MemberId id) {
 }
 
 /// An older process would skip the entry that raises the level, and misapply the later ones. Absent
-/// voters were not checked when the level was raised, so a leader checks each one that returns.
+/// voters were not checked when the level rose, so a leader checks each follower. It relies on the
+/// roster only in a volatile group, whose absent members cannot restart, and on its own last check.
 bool OlderPeers::may_send_to(MemberId id) {
     if (peers_.is_older(id)) return false;
     if (!group_.leads()) return may_hear(id);
-    const bool was_checked = !is_below_level() && peers_.is_present(id) &&
-                             (group_.has(id) || group_.raft->match_index(id) > 0);
-    return was_checked || has_announced(id);
+    has_led_below_level_ |= is_below_level();
+    const bool trusts_roster = !context_.options.spec.durable && !has_led_below_level_;
+    return (trusts_roster && group_.has(id)) || group_.raft->match_index(id) > 0 ||
+           has_announced(id);
 }
 
 }  // namespace quorate::group

@@ -57,6 +57,7 @@ private:
     Founding& founding_;
     const Joining& joining_;
     Access& access_;
+    bool has_led_below_level_ = false;
     /// The working group with an older member that this member has found while outside.
     struct {
         IncarnationId incarnation;

@@ -122,7 +122,7 @@ void Replication::calm_down() {
         host->injects_faults = host->injects_shared_faults = host->submits_as_leader = false;
 }
 
-void Replication::converge(const std::function<void()>& settle) {
+void Replication::converge() {
     if (machines_.empty()) return;
     for (const auto& [life, host] : hosts_) {
         if (host->version != 1 || world_.find(life) == nullptr) continue;

@@ -26,9 +26,8 @@ public:
     /// Ends the random requests and the injected faults.
     void calm_down();
     /// Gives every member replicas and a mirror. Throws RuleBroken unless all of them converge and
-    /// the stored commands are compacted. `settle` must run the simulation until all members have
-    /// rejoined.
-    void converge(const std::function<void()>& settle);
+    /// the stored commands are compacted.
+    void converge();
     /// Destroys all replicas and mirrors. Processes that start later get none.
     void close_all();
 

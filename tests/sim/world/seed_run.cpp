@@ -126,7 +126,7 @@ public:
         PairDrills drills(world_, seed_, settle);
         const bool has_drills = profile_.spec.pair && !profile_.outages;
         if (has_drills) drills.run();
-        replication_.converge(settle);
+        replication_.converge();
         if (busy_.hang_the_holder()) settle();
         // The following phases replace the hooks through which the components dispatch.
         busy_.stop_reading();

@@ -54,7 +54,7 @@ TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
 TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheNewestLevel) {
     Appending here;
     here.context.options.level = consensus::newest_level;
-    here.meet(2);  // Member 3 is absent.
+    here.peers.heard_replica(member(2), here.context.now());  // Member 3 is absent.
     const raft::Index before = here.length();
     here.appender->handle_proposal(here.from(2),
                                    {7, consensus::encode(consensus::Resize{member(2), 7, 5})});
