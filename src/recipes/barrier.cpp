@@ -108,11 +108,9 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     /// Writes the round's participants by compare-and-set. Of concurrent writers, the first wins.
     void store_participants(const std::string& names, const Node& list) {
         if (std::exchange(writes, true)) return;
-        const auto write = [&where = registry, at = path + "/" + together, names,
-                            exists = list.exists(), version = list.version()](Completion done) {
-            return exists ? where.set(at, names, version, std::move(done))
-                          : where.create(at, names, {}, std::move(done));
-        };
+        const std::string at = path + "/" + together;
+        const Transaction write =
+            list ? Transaction{}.set(at, names, list.version()) : Transaction{}.create(at, names);
         recipes::retry_until_known(registry, write, recipes::RetryLimit::lasting,
                                    [weak = weak_from_this()](const RequestDone& done) {
                                        if (const auto state = weak.lock()) state->written(done);
@@ -123,10 +121,7 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
         // Whichever participant won, the stored list is authoritative, so read it again.
         if (!done.error) return recheck();
         const ErrorCode code = done.error->code;
-        const bool overtaken = code == ErrorCode::bad_version || code == ErrorCode::node_exists ||
-                               code == ErrorCode::no_node || code == ErrorCode::rolled_back ||
-                               code == ErrorCode::unknown_outcome;
-        if (overtaken) return recheck();
+        if (recipes::lost_race(done) || code == ErrorCode::unknown_outcome) return recheck();
         // `left` and `lost` are not reported: this member enters again when it rejoins the group.
         if (code != ErrorCode::left && code != ErrorCode::lost) refuse(*done.error);
     }

@@ -56,11 +56,7 @@ private:
     using Then = void (*)(Taking& self, const RequestDone& done);
     void ask(Transaction parts, Then then) {
         recipes::retry_until_known(
-            registry_,
-            [&registry = registry_, parts = std::move(parts)](Completion done) {
-                return registry.commit(parts, std::move(done));
-            },
-            recipes::RetryLimit::brief,
+            registry_, std::move(parts), recipes::RetryLimit::brief,
             [self = shared_from_this(), then](const RequestDone& done) { then(*self, done); });
     }
 

@@ -43,15 +43,11 @@ std::string new_mark_on(const std::string& node) {
 /// block the item. The removal is requested after the creation, so the marker cannot appear
 /// afterwards.
 void give_back(Registry& registry, const std::string& held_mark) {
-    recipes::retry_until_known(
-        registry,
-        [&registry, held_mark](Completion done) {
-            return registry.remove(held_mark, any_version, std::move(done));
-        },
-        recipes::RetryLimit::lasting,
-        [&registry, held_mark](const RequestDone& done) {
-            if (is_outcome_unknown(done)) give_back(registry, held_mark);
-        });
+    recipes::retry_until_known(registry, Transaction{}.remove(held_mark),
+                               recipes::RetryLimit::lasting,
+                               [&registry, held_mark](const RequestDone& done) {
+                                   if (is_outcome_unknown(done)) give_back(registry, held_mark);
+                               });
 }
 
 }  // namespace
@@ -87,9 +83,7 @@ void Queue::Held::finish(const Completion& done) {
     }
     const std::unique_ptr<Work> work = std::move(work_);
     recipes::retry_until_known(
-        work->registry,
-        [&where = work->registry, parts = Transaction{}.remove(work->held_mark).remove(work->node)](
-            Completion completion) { return where.commit(parts, std::move(completion)); },
+        work->registry, Transaction{}.remove(work->held_mark).remove(work->node),
         recipes::RetryLimit::lasting,
         [&where = work->registry, held_mark = work->held_mark, done](const RequestDone& outcome) {
             if (is_outcome_unknown(outcome)) give_back(where, held_mark);
@@ -137,20 +131,16 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     /// member holds no registry. Without that request, take() and hold() would wait forever and
     /// report nothing.
     void report_permanent_error() {
-        recipes::retry_until_known(
-            registry,
-            [&where = registry, at = path](Completion done) {
-                return where.commit(Transaction{}.check(at), std::move(done));
-            },
-            recipes::RetryLimit::lasting,
-            [weak = weak_from_this()](const RequestDone& done) {
-                const auto state = weak.lock();
-                if (!state || !done.error) return;
-                const ErrorCode code = done.error->code;
-                const bool never =
-                    code == ErrorCode::bad_argument || code == ErrorCode::not_coordinated;
-                if (never) state->refuse(*done.error);
-            });
+        recipes::retry_until_known(registry, Transaction{}.check(path),
+                                   recipes::RetryLimit::lasting,
+                                   [weak = weak_from_this()](const RequestDone& done) {
+                                       const auto state = weak.lock();
+                                       if (!state || !done.error) return;
+                                       const ErrorCode code = done.error->code;
+                                       const bool never = code == ErrorCode::bad_argument ||
+                                                          code == ErrorCode::not_coordinated;
+                                       if (never) state->refuse(*done.error);
+                                   });
     }
     void recheck() {
         if (asks || waiting.empty()) return;
@@ -163,33 +153,25 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     /// Tries to claim an item by removing its node. Only one consumer's removal can succeed.
     void take(const Node& first) {
         const std::string node = path + "/" + std::string(first.name());
-        recipes::retry_until_known(
-            registry,
-            [&where = registry, node](Completion done) {
-                return where.remove(node, any_version, std::move(done));
-            },
-            recipes::RetryLimit::lasting,
-            [&where = registry, weak = weak_from_this(), node,
-             data = std::string(first.data())](const RequestDone& done) {
-                const auto state = weak.lock();
-                if (!state) {
-                    if (done.ok()) put_back(where, node, data);
-                    return;
-                }
-                const std::optional<Taker> taker = state->asked(done);
-                if (!taker) return;
-                taker->take(data);
-                state->recheck();
-            });
+        recipes::retry_until_known(registry, Transaction{}.remove(node),
+                                   recipes::RetryLimit::lasting,
+                                   [&where = registry, weak = weak_from_this(), node,
+                                    data = std::string(first.data())](const RequestDone& done) {
+                                       const auto state = weak.lock();
+                                       if (!state) {
+                                           if (done.ok()) put_back(where, node, data);
+                                           return;
+                                       }
+                                       const std::optional<Taker> taker = state->asked(done);
+                                       if (!taker) return;
+                                       taker->take(data);
+                                       state->recheck();
+                                   });
     }
     /// Recreates a removed item at its old position. Used if the Queue was destroyed before the
     /// item could be delivered.
     static void put_back(Registry& where, const std::string& node, const std::string& data) {
-        recipes::retry_until_known(where,
-                                   [&where, node, data](Completion done) {
-                                       return where.create(node, data, {.make_parents = true},
-                                                           std::move(done));
-                                   },
+        recipes::retry_until_known(where, Transaction{}.create(node, data, {.make_parents = true}),
                                    recipes::RetryLimit::lasting, {});
     }
     /// Tries to claim an item by creating a marker under its node.
@@ -201,12 +183,9 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         // concurrent consumers succeeds.
         recipes::retry_until_known(
             registry,
-            [&where = registry, node, held_mark, data, version = first.version()](Completion done) {
-                return where.commit(Transaction{}
-                                        .set(node, data, version)
-                                        .create(held_mark, "", {.ephemeral = true}),
-                                    std::move(done));
-            },
+            Transaction{}
+                .set(node, data, first.version())
+                .create(held_mark, "", {.ephemeral = true}),
             recipes::RetryLimit::lasting,
             [&where = registry, weak = weak_from_this(), node, held_mark,
              data](const RequestDone& done) {

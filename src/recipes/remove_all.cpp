@@ -38,11 +38,7 @@ public:
         // If there is nothing to remove, send a check, which reports no_node for a missing node.
         if (paths.empty()) parts.check(path_);
         recipes::retry_until_known(
-            registry_,
-            [&registry = registry_, parts](Completion done) {
-                return registry.commit(parts, std::move(done));
-            },
-            recipes::RetryLimit::brief,
+            registry_, std::move(parts), recipes::RetryLimit::brief,
             [self = shared_from_this()](const RequestDone& done) { self->on_outcome(done); });
     }
 

@@ -22,15 +22,15 @@ bool is_transient(const RequestDone& done) {
 /// keep it alive.
 class RetriedRequest : public std::enable_shared_from_this<RetriedRequest> {
 public:
-    RetriedRequest(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
-                   Completion done)
-        : registry_(registry), ask_(std::move(ask)), limit_(limit), done_(std::move(done)) {}
+    RetriedRequest(Registry& registry, Transaction parts, RetryLimit limit, Completion done)
+        : registry_(registry), parts_(std::move(parts)), limit_(limit), done_(std::move(done)) {}
 
     void ask() {
         const auto then = [self = shared_from_this()](const RequestDone& done) {
             self->on_outcome(done);
         };
-        const Request asked = open_ == 0 ? ask_(then) : registry_.retry(open_, then);
+        const Request asked =
+            open_ == 0 ? registry_.commit(parts_, then) : registry_.retry(open_, then);
         if (!asked) then(RequestDone{0, asked.error(), 0, {}});
     }
 
@@ -87,7 +87,7 @@ private:
     }
 
     Registry& registry_;
-    const std::function<Request(Completion)> ask_;
+    const Transaction parts_;
     const RetryLimit limit_;
     const Completion done_;
     const std::chrono::steady_clock::time_point begun_ = registry_.host_clock().now();
@@ -106,9 +106,8 @@ bool lost_race(const RequestDone& done) {
            code == ErrorCode::no_node || code == ErrorCode::rolled_back;
 }
 
-void retry_until_known(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
-                       Completion done) {
-    std::make_shared<RetriedRequest>(registry, std::move(ask), limit, std::move(done))->ask();
+void retry_until_known(Registry& registry, Transaction parts, RetryLimit limit, Completion done) {
+    std::make_shared<RetriedRequest>(registry, std::move(parts), limit, std::move(done))->ask();
 }
 
 }  // namespace quorate::recipes

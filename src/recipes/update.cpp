@@ -19,10 +19,8 @@ void update(Registry& registry, const std::string& path, const Edit& edit, const
         return;
     }
     // The write is conditional on the version that was edited, so retries apply it at most once.
-    const auto write = [&registry, path, data = *data, exists, version](Completion then) {
-        return exists ? registry.set(path, data, version, std::move(then))
-                      : registry.create(path, data, {.make_parents = true}, std::move(then));
-    };
+    const Transaction write = exists ? Transaction{}.set(path, *data, version)
+                                     : Transaction{}.create(path, *data, {.make_parents = true});
     recipes::retry_until_known(registry, write, recipes::RetryLimit::brief,
                                [&registry, path, edit, done](const RequestDone& outcome) {
                                    if (recipes::lost_race(outcome)) {
