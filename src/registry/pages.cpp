@@ -6,22 +6,6 @@ namespace quorate::registry {
 
 namespace {
 
-/// Returns the index of the first child whose name is not less than `name`, or children.size() if
-/// there is no such child.
-std::size_t first_from(const Children& children, std::string_view name) {
-    std::size_t low = 0;
-    std::size_t high = children.size();
-    while (low < high) {
-        const std::size_t middle = low + (high - low) / 2;
-        if (view(children.at(middle).name) < name) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 class Page {
 public:
     Page(const PageRequest& wanted,
@@ -30,7 +14,7 @@ public:
 
     /// Adds `node` to the page. Returns false, without adding it, if the page is full.
     bool add(const Node& node) {
-        const std::size_t size = node.data ? view(node.data).size() : 0;
+        const std::size_t size = view(node.data).size();
         const bool full = nodes_ == wanted_.most_nodes || bytes_ + size > wanted_.most_bytes;
         if (nodes_ > 0 && full) return false;
         ++nodes_;
@@ -45,7 +29,7 @@ public:
         std::size_t i = 0;
         if (!after.empty()) {
             const std::string_view part = take_part(after);
-            i = first_from(node.children, part);
+            i = node.children.count_before(part);
             const bool there = i < node.children.size() && view(node.children.at(i).name) == part;
             if (there && !add_below_child(node.children.at(i++), levels, after)) return false;
         }

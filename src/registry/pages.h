@@ -16,10 +16,10 @@ struct PageRequest {
     std::uint32_t levels = 0;  ///< The number of levels to list below `path`.
     /// The path after which to resume, if any. That node need not exist any more.
     std::string_view after = {};
-    std::size_t most_nodes = 0;
+    std::size_t most_nodes = SIZE_MAX;
     /// The limit on the page's total data size. The first node is included even if it exceeds the
     /// limit.
-    std::size_t most_bytes = 0;
+    std::size_t most_bytes = SIZE_MAX;
 };
 
 /// Calls `found` with each node of the page and its path. Returns true if more nodes follow.

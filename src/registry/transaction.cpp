@@ -57,9 +57,8 @@ std::optional<Error> find_problem_in(const std::vector<Access>& access) {
 
 /// Appends `number`, zero-padded to ten digits so that names sort numerically up to 9,999,999,999.
 void append_number(std::uint64_t number, std::string& path) {
-    constexpr std::size_t least_digits = 10;
     const std::string digits = std::to_string(number);
-    path.append(least_digits - std::min(digits.size(), least_digits), '0');
+    path.append(sequence_number_width - std::min(digits.size(), sequence_number_width), '0');
     path += digits;
 }
 

@@ -85,8 +85,7 @@ bool Server::find_ephemerals(Client& client, Request& request) {
     const registry::PageRequest some{.path = "/",
                                      .levels = registry::max_depth,
                                      .after = request.scanned_until,
-                                     .most_nodes = nodes_a_turn,
-                                     .most_bytes = static_cast<std::size_t>(-1)};
+                                     .most_nodes = nodes_a_turn};
     const std::string_view wanted = RecordReader(request.body).buffer();
     std::string last;
     const bool has_more = registry::read_page(
@@ -125,7 +124,6 @@ void Server::record_latency(Client& client, const Request& request, base::Nanos 
     client.last_operation = request.operation;
     client.last_xid = request.xid;
     client.last_zxid = store_.changed_at();
-    client.last_answer = now;
     client.last_took = now - request.since;
     client.stats.answer(client.last_took);
     stats_.answer(client.last_took);

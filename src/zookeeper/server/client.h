@@ -48,8 +48,8 @@ struct Client {
         is_gone,  ///< Closed: no more output is sent.
     };
 
-    Client(ConnectionId number, std::string_view from, std::uint16_t from_port, base::Nanos now)
-        : id(number), address(from), port(from_port), since(now), rights(from) {}
+    Client(ConnectionId number, std::string_view from, std::uint16_t from_port)
+        : id(number), address(from), port(from_port), rights(from) {}
 
     std::size_t waiting() const { return out.size() - sent; }
     std::string_view unread() const { return std::string_view(in).substr(taken); }
@@ -57,7 +57,6 @@ struct Client {
     ConnectionId id;
     std::string address;  ///< The client's numeric IP address.
     std::uint16_t port;
-    base::Nanos since;
     State state = State::awaits_connect;
     ClientRights rights;
     Session wanted;  ///< The session that the connect request asked for.
@@ -106,7 +105,6 @@ struct Client {
     Operation last_operation = Operation::ping;
     std::int32_t last_xid = 0;
     std::uint64_t last_zxid = 0;
-    base::Nanos last_answer{};
     base::Nanos last_took{};
 };
 

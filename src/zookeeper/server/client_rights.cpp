@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "registry/limits.h"
+#include "support/number.h"
 #include "zookeeper/server/digest.h"
 
 namespace quorate::zookeeper {
@@ -38,9 +38,9 @@ std::optional<Network> parse_network(std::string_view text) {
     const std::size_t most = network.is_v6 ? 128 : 32;
     network.bits = most;
     if (slash == std::string_view::npos) return network;
-    const std::string_view bits = text.substr(slash + 1);
-    const auto [end, error] = std::from_chars(bits.begin(), bits.end(), network.bits);
-    if (error != std::errc() || end != bits.end() || network.bits > most) return std::nullopt;
+    const auto bits = support::parse_number<std::size_t>(text.substr(slash + 1));
+    if (!bits || *bits > most) return std::nullopt;
+    network.bits = *bits;
     return network;
 }
 

@@ -20,10 +20,7 @@ void EphemeralCount::follow(std::span<const registry::Recorded> changes,
 std::size_t EphemeralCount::of(const registry::Tree& tree) {
     if (paths_) return paths_->size();
     auto& paths = paths_.emplace();
-    const registry::PageRequest all{.path = "/",
-                                    .levels = registry::max_depth,
-                                    .most_nodes = static_cast<std::size_t>(-1),
-                                    .most_bytes = static_cast<std::size_t>(-1)};
+    const registry::PageRequest all{.path = "/", .levels = registry::max_depth};
     registry::read_page(tree, all, [&](const std::string& path, const registry::Node& node) {
         if (node.session != 0) paths.insert(path);
     });

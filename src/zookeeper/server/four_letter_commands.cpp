@@ -72,7 +72,7 @@ std::string FourLetterCommands::answer(std::string_view word) const {
                state();
     }
     if (word == "mntr") return metrics();
-    if (word == "envi") return environment();
+    if (word == "envi") return "Environment:\nzookeeper.version=" + version() + '\n';
     if (word == "conf") return settings();
     if (word == "cons") return connections(true) + '\n';
     if (word == "wchs") return watches();
@@ -137,14 +137,6 @@ std::string FourLetterCommands::metrics() const {
         add("avg_" + metric.name, metric.value / std::max(count, 1.0));
         add("cnt_" + metric.name, count);
         add("sum_" + metric.name, metric.value);
-    }
-    return text;
-}
-
-std::string FourLetterCommands::environment() const {
-    std::string text = "Environment:\nzookeeper.version=" + version() + '\n';
-    for (const auto& [name, value] : server_.settings_.environment) {
-        text += name + '=' + value + '\n';
     }
     return text;
 }
@@ -214,10 +206,7 @@ std::string FourLetterCommands::sessions() const {
         "Sessions on this server (" + std::to_string(server_.by_session_.size()) + "):\n";
     for (const auto& [session, id] : server_.by_session_) text += hexadecimal(session) + '\n';
     std::map<SessionId, std::vector<std::string>> owned;
-    const registry::PageRequest all{.path = "/",
-                                    .levels = registry::max_depth,
-                                    .most_nodes = static_cast<std::size_t>(-1),
-                                    .most_bytes = static_cast<std::size_t>(-1)};
+    const registry::PageRequest all{.path = "/", .levels = registry::max_depth};
     registry::read_page(server_.store_.tree(), all,
                         [&](const std::string& path, const registry::Node& node) {
                             if (node.session != 0) owned[node.session].push_back(path);

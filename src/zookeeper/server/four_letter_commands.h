@@ -28,7 +28,6 @@ private:
     std::string state() const;
     // Each of these functions builds the response to the four-letter command named beside it.
     std::string metrics() const;                    ///< mntr
-    std::string environment() const;                ///< envi
     std::string settings() const;                   ///< conf
     std::string connections(bool in_detail) const;  ///< cons; also the client list of stat
     std::string watches() const;                    ///< wchs

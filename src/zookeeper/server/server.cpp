@@ -22,7 +22,7 @@ Server::Server(Store& store, Settings settings)
 
 ConnectionId Server::connected(std::string_view address, std::uint16_t port, base::Nanos now) {
     const ConnectionId id = ++last_id_;
-    auto client = std::make_unique<Client>(id, address, port, now);
+    auto client = std::make_unique<Client>(id, address, port);
     if (settings_.skips_access_lists) client->rights.allow_all();
     clients_.emplace(id, std::move(client));
     connect_deadlines_.emplace_back(now + settings_.greet_within, id);

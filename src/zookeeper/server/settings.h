@@ -26,10 +26,8 @@ struct Settings {
     /// The initial data of /zookeeper/config: the ensemble's server.N lines. The Curator client
     /// library connects to the client addresses in them.
     std::string ensemble;
-    /// Extra name-value pairs for the `conf` command (`shown`) and host-specific pairs for the
-    /// `envi` command (`environment`).
+    /// Extra name-value pairs for the `conf` command.
     std::vector<std::pair<std::string, std::string>> shown;
-    std::vector<std::pair<std::string, std::string>> environment;
     /// The required authentication schemes: a client is served only once it has an identity of at
     /// least one of them. If empty, no authentication is required.
     std::vector<std::string> needed_schemes;

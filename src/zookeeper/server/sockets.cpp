@@ -15,6 +15,7 @@
 #include <memory>
 #include <utility>
 
+#include "io/timespec.h"
 #include "support/address_lookup.h"
 #include "support/safe_text.h"
 
@@ -164,11 +165,7 @@ void Sockets::set_timer(base::Nanos now) {
     if (due == wakes_at_ && due > now) return;
     wakes_at_ = due;
     itimerspec when{};
-    if (due < base::never) {
-        const base::Nanos in = std::max(due - now, base::Nanos(1));
-        when.it_value.tv_sec = static_cast<time_t>(in.count() / 1'000'000'000);
-        when.it_value.tv_nsec = static_cast<long>(in.count() % 1'000'000'000);
-    }
+    if (due < base::never) when.it_value = io::to_timespec(std::max(due - now, base::Nanos(1)));
     timerfd_settime(timer_.get(), 0, &when, nullptr);
 }
 

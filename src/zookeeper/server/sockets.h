@@ -45,7 +45,6 @@ public:
     int descriptor() const { return epoll_.get(); }
     /// Reads from the sockets, calls Server::turn(), and writes the resulting output.
     void turn(base::Nanos now);
-    std::size_t connections() const { return connections_.size(); }
 
 private:
     struct Listener {

@@ -125,11 +125,8 @@ void Watches::fire(std::string_view path, std::uint8_t kinds, Event event, std::
             notify(connection, event, about);
         if (!over) continue;
         let_go(&*entry, connection);
-        watchers[i - 1] = watchers.back();
-        watchers.pop_back();
-        --size_;
+        drop(entry, i - 1);  // erases `entry` only with the last watcher, which ends the loop
     }
-    if (watchers.empty()) at_.erase(entry);
 }
 
 std::vector<ConnectionId> Watches::watching() const {

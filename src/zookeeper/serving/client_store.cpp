@@ -170,10 +170,7 @@ void ClientStore::detach(zookeeper::SessionId session, zookeeper::Changed::Statu
 
 void ClientStore::detach_all() {
     for (auto& [request, opening] : std::exchange(openings_, {})) opening.done(std::nullopt);
-    std::vector<zookeeper::SessionId> known;
-    for (const auto& [session, link] : links_) known.push_back(session);
-    for (const zookeeper::SessionId session : known)
-        detach(session, zookeeper::Changed::Status::unknown);
+    while (!links_.empty()) detach(links_.begin()->first, zookeeper::Changed::Status::unknown);
 }
 
 }  // namespace quorate::serving
