@@ -20,8 +20,7 @@ bool RequestLimit::accepts(std::size_t body_bytes) {
 void RequestLimit::probe(std::size_t body_bytes) {
     // Wait for other requests first, so that a closed connection can be attributed to the probe.
     if (!sides_.await()) return;
-    std::string body;
-    RecordWriter(body).bytes("/");
+    std::string body = body_at("/");
     body.resize(body_bytes, '\0');  // a false watch flag, then padding that servers ignore
     const auto note = [this, body_bytes](Code code, RecordReader&) {
         (code == hung_up ? shortest_rejected_ : longest_accepted_) = body_bytes;

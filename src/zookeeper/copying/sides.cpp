@@ -88,9 +88,9 @@ std::string Side::whole(std::string_view path) const {
     return top.empty() && path.empty() ? "/" : top + std::string(path);
 }
 
-std::string Side::body_for(std::string_view path) const {
+std::string body_at(std::string_view path) {
     std::string body;
-    RecordWriter(body).bytes(whole(path));
+    RecordWriter(body).bytes(path);
     return body;
 }
 
@@ -136,9 +136,7 @@ void Side::read_numbers_at(std::string_view path, ZnodeState& into,
     const auto take = [&into, failed = std::move(failed)](Code code, RecordReader& reader) {
         code == Code::ok ? take_stat(reader, into) : failed(code);
     };
-    std::string body;
-    RecordWriter(body).bytes(path);
-    link.ask(Operation::exists, without_watch(std::move(body)), take);
+    link.ask(Operation::exists, without_watch(body_at(path)), take);
 }
 
 Sides::Sides(const Location& source, const Location& target, const CopyOptions& options)

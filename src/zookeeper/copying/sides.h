@@ -56,6 +56,8 @@ struct Location {
 
 /// Returns true if the absolute path `path` is /zookeeper or lies under it.
 bool is_reserved_path(std::string_view path);
+/// Returns the start of a request body: the encoded absolute `path`.
+std::string body_at(std::string_view path);
 
 class Side {
 public:
@@ -65,7 +67,7 @@ public:
     /// Converts a path in the copied subtree to an absolute path in the ensemble.
     std::string whole(std::string_view path) const;
     /// Returns the start of a request body: the encoded absolute form of `path`.
-    std::string body_for(std::string_view path) const;
+    std::string body_for(std::string_view path) const { return body_at(whole(path)); }
 
     /// These functions queue a read, and Sides::await() stores the response in `into`. Call
     /// read_list() first: it reads the ACL and the whole Stat. read_data() reads the data, and

@@ -58,12 +58,6 @@ std::string list_setting(std::string body, const Acl& list, std::uint32_t access
     return body;
 }
 
-std::string body_at(std::string_view whole_path) {
-    std::string body;
-    RecordWriter(body).bytes(whole_path);
-    return body;
-}
-
 std::string removal(std::string body, std::uint32_t version) {
     RecordWriter writer(body);
     write_count(version, writer);

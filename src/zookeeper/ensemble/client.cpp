@@ -48,10 +48,7 @@ Result<> Client::start() {
 }
 
 void Client::ask(QueuedRequest asked) {
-    inbox_.leave([this, asked = std::move(asked)] {
-        if (left_) return front_.report_outcome({asked.request, has_left_ensemble(), 0, {}});
-        requests_.ask(asked);
-    });
+    inbox_.leave([this, asked = std::move(asked)] { requests_.ask(asked); });
 }
 
 void Client::leave() {

@@ -86,7 +86,6 @@ void discard_log(const char*) {}
 /// The state of a request in flight.
 struct Connection::Call {
     Connection* connection = nullptr;
-    std::uint64_t number = 0;
     Then then;
     Answer answer;
     // Buffers in which the C library stores the results of a multi:
@@ -161,8 +160,7 @@ Connection::Call& Connection::begin(Then then) {
     call->connection = this;
     call->then = std::move(then);
     const std::scoped_lock lock(mutex_);
-    call->number = ++last_call_;
-    return *(calls_[call->number] = std::move(call));
+    return *(calls_[call.get()] = call);
 }
 
 void Connection::begun(Call& call, int code) {
@@ -178,7 +176,7 @@ void Connection::end(Call& call, int code) {
     std::shared_ptr<Call> ended;
     {
         const std::scoped_lock lock(mutex_);
-        ended = std::move(calls_.extract(call.number).mapped());
+        ended = std::move(calls_.extract(&call).mapped());
     }
     ended->answer.error = error_of(code);
     inbox_.leave([lives = std::weak_ptr(lives_), ended] {

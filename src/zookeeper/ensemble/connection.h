@@ -87,9 +87,8 @@ private:
     /// Connection is destroyed.
     const std::shared_ptr<const bool> lives_ = std::make_shared<const bool>(true);
     io::Mutex mutex_;
-    /// The requests in flight, by Call::number. Guarded by `mutex_`.
-    std::map<std::uint64_t, std::shared_ptr<Call>> calls_;
-    std::uint64_t last_call_ = 0;
+    /// Owns the requests in flight. Guarded by `mutex_`.
+    std::map<const Call*, std::shared_ptr<Call>> calls_;
     _zhandle* handle_ = nullptr;
 };
 
