@@ -94,10 +94,7 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
 /// Joins a prepared group without the component's lock, so that other threads can dispatch.
 void join_prepared(py::handle self, py::handle type, py::handle instance, py::handle spec,
                    py::handle options) {
-    const Handle* const handle = Handle::of(self);
-    const bool is_simulated =
-        handle != nullptr && handle->component() && handle->component()->is_simulated();
-    const Turn turn(is_simulated ? Turn::needed : Turn::not_needed, {self});
+    const Turn turn(is_simulated(self) ? Turn::needed : Turn::not_needed, {self});
     const auto its_type = read_as<std::string>(type, "type");
     const auto its_instance = read_as<std::string>(instance, "instance");
     const auto its_spec = read_as<GroupSpec>(spec, "spec");
