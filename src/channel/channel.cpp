@@ -267,13 +267,17 @@ void Channel::send_packet(Packet packet, Segment segment, Nanos now) {
     announced_route_ = has_route_field ? route(now) : Route::datagrams;
     if (has_route_field) packet.position = static_cast<Position>(announced_route_);
     const bool is_probe = timers_.probe.has_expired(now);
+    const bool has_earlier_data = window_.in_flight() > 0;
+    if (segment.size > 0) window_.add(segment.size);
     // A packet that the peer awaits as an acknowledgement need not request one itself: if it is
     // lost, the peer probes. A heartbeat and its response thus take two datagrams instead of three.
-    const bool is_response = std::exchange(incoming_.owes_ack, false) && !is_hurried(now);
+    // The exception is a packet that fills the window, which only an acknowledgement reopens.
+    const bool is_response =
+        std::exchange(incoming_.owes_ack, false) && !is_hurried(now) && may_send_data(now);
     // Request an acknowledgement only for new data. Otherwise both sides would acknowledge each
     // other's acknowledgements while data is in flight.
-    const bool asks_for_data = awaited_ < last_data_ &&
-                               (window_.in_flight() > 0 || (!packet.data.empty() && !is_response));
+    const bool asks_for_data =
+        awaited_ < last_data_ && (has_earlier_data || (!packet.data.empty() && !is_response));
     if (is_probe || asks_for_data || !paths_.any_is_up() ||
         number - std::max(confirmed_, awaited_) >= Paths::doubtful_after) {
         const bool is_urgent = is_probe || (asks_for_data && is_hurried(now));
@@ -288,7 +292,6 @@ void Channel::send_packet(Packet packet, Segment segment, Nanos now) {
     timers_.ack.stop();
     sent_at_ = now;
     emit(packet, std::nullopt, now);
-    if (segment.size > 0) window_.add(segment.size);
     // Records of probes accumulate in an outage. They have no data to retransmit.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });

@@ -163,6 +163,26 @@ TEST(PacketLinks, FallBackToTcpOnlyIfTheGroupIsStuckForLongWhileTheyLosePackets)
     EXPECT_TRUE(uses_datagrams_after(2s, 50));
 }
 
+TEST(PacketLinks, CompleteAResponseThatExceedsTheWindowAfterHeavyLoss) {
+    LinkedPair pair(1);
+    pair.monitors = false;
+    // A policer passes only short packets for a while, and TCP then waits for its timeout.
+    const Nanos policed_until = pair.scheduler.now() + 100ms;
+    pair.network.route = [&](const Packet& packet) -> std::optional<Nanos> {
+        const bool is_policed = packet.bytes > 200 && pair.scheduler.now() < policed_until;
+        if (!packet.is_datagram || is_policed) return std::nullopt;
+        return 100us;
+    };
+    pair.send(1, 1000);
+    pair.run_for(200ms);
+    pair.send(0);
+    pair.run_for(100us);
+    ASSERT_EQ(pair.received, (std::array{1, 1}));
+    pair.send(1, 1500);
+    pair.run_for(50ms);
+    EXPECT_EQ(pair.received[0], 2);
+}
+
 TEST(PacketLinks, DoNotMistakeABlackoutForAnMtuHole) {
     LinkedPair pair(1);
     pair.network.cut_lan(0);
