@@ -107,6 +107,55 @@ TEST(SharedPolicer, TwelveMembersRecoverFromAnOutage) {
     expect_recovery(12, {.bits_per_second = 7'680'000, .shared = true, .reorders = true}, 1500ms);
 }
 
+// A policer can stall a link until TCP's timeout, and do so again and again.
+TEST(StallingLink, DoesNotKeepASurvivorAndARestartedMemberFromFounding) {
+    Profile profile;
+    profile.machines = profile.anchors = 3;
+    profile.lans = 1;
+    StartedWorld started(profile, 1, 3s);
+    World& world = started.world();
+    world.power_off(0);
+    world.kill(1);
+    world.start(1);
+    const Nanos deadline = world.scheduler().now() + profile.spec.refound_after.value() + 5s;
+    do {
+        world.network().cut_lan(0);
+        world.run_for(700ms);
+        world.network().mend_lan(0);
+        world.run_for(800ms);
+    } while (!world.leader() && world.scheduler().now() < deadline);
+    EXPECT_TRUE(world.leader()) << world.describe();
+}
+
+TEST(SharedPolicer, ABareMajorityWithRtTimingFoundsTheGroupAgain) {
+    Profile profile;
+    profile.machines = profile.anchors = profile.spec.size = 9;
+    profile.lans = 2;
+    profile.spec.timing = Timing::rt();
+    profile.spec.refound_after = 1s;
+    profile.weather.delay_min = 20us;
+    profile.weather.delay_max = 120us;
+    constexpr Node majority = 5;
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        StartedWorld started(profile, seed, 300ms);
+        World& world = started.world();
+        const LinkModel links(world.network(),
+                              {.bits_per_second = 64'000'000, .shared = true, .reorders = true},
+                              seed);
+        for (Node inside = 0; inside < majority; ++inside) {
+            for (Node outside = majority; outside < world.machines(); ++outside) {
+                world.network().cut(inside, outside);
+                world.network().cut(outside, inside);
+            }
+        }
+        world.power_off(majority - 1);
+        world.start(majority - 1);
+        world.run_for(200ms);
+        const auto is_led = [&] { return world.leader().value_or(majority) < majority; };
+        EXPECT_TRUE(world.run_until(6s, is_led)) << "seed " << seed;
+    }
+}
+
 TEST(SharedQueue, FourteenMembersRecoverFromAnOutage) {
     expect_recovery(14, {.bits_per_second = 9'000'000, .shared = true, .queue = 500ms}, 2s);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <vector>
@@ -26,11 +27,15 @@ inline bool has_many_peers(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd / 2;
 }
 
-/// Returns whether a HelloReply was late within the last 10 * election_max; `longer` extends that
-/// window. A late reply suggests that the Hellos themselves are congesting the network. This member
-/// then behaves as in a large group: it sends fewer Hellos, and lists fewer peers in each.
+/// Returns whether a HelloReply was late within the last 10 * election_max, and at least 3 s;
+/// `longer` extends that window. A late reply suggests that the Hellos themselves are congesting
+/// the network. This member then behaves as in a large group: it sends fewer Hellos, and lists
+/// fewer peers in each.
 inline bool is_congested(const Context& context, const Peers& peers, Nanos longer = {}) {
-    return context.now() < peers.congested_at + 10 * context.timing().election_max + longer;
+    // The links recover by TCP's timeouts, which do not scale with the group's timing.
+    const Nanos memory =
+        std::max<Nanos>(10 * context.timing().election_max, std::chrono::seconds(3));
+    return context.now() < peers.congested_at + memory + longer;
 }
 
 /// Returns the interval at which a member sends about one Hello per heartbeat in total. It is

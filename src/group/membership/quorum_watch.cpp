@@ -246,6 +246,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     report_quorum();
     if (context_.life.is_leaving() || (seen_.has_quorum && is_led())) {
         seen_.founders_since = base::never;
+        seen_.founders_before = {};
         seen_.logged_wait = false;
         return std::nullopt;
     }
@@ -289,12 +290,16 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     const Founders founders = find_founders(context_, group_, peers_, seen_.leader_heard_at);
     if (founders.include_quorum) seen_.quorum_at = now;
     // With many peers, one late reply often leaves too few founders for a moment. So reset
-    // `founders_since` only if the shortfall lasts longer than election_max.
+    // `founders_since` only if the shortfall lasts longer than election_max. A link may also stall
+    // repeatedly until TCP retransmits. Such a shortfall only pauses the wait for the missing
+    // voters, which might otherwise never end.
     if (founders.suffice) {
         seen_.founders_since = std::min(seen_.founders_since, now);
         seen_.founders_at = now;
     } else if (seen_.founders_at + context_.timing().election_max < now) {
-        seen_.founders_since = base::never;
+        const Nanos since = std::exchange(seen_.founders_since, base::never);
+        if (since != base::never) seen_.founders_before += seen_.founders_at - since;
+        if (seen_.founders_at + time_to_reconnect < now) seen_.founders_before = {};
     }
     // Restarted peers do not propose a founding while this member offers to carry over its
     // registry. They wait for this member to propose. So if they are a majority and this
@@ -325,7 +330,8 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     // `grace` is long enough for several elections.
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
-    Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
+    Nanos grace =
+        std::max(election, std::min(time_to_reconnect, refound_after) - seen_.founders_before);
     if (follows_start(context_.timing(), founders, seen_.founders_since) &&
         poll_contacts(context_, peers_, *peers_.find(founders.newest), seen_.founders_since)) {
         grace = context_.timing().election_max;

@@ -51,6 +51,7 @@ public:
     void on_local_stall() {
         seen_.leader_heard_at = seen_.listening_since = context_.now();
         seen_.founders_since = base::never;
+        seen_.founders_before = {};
     }
 
     // ---- the leader ----
@@ -163,6 +164,8 @@ private:
         /// to found a new incarnation (Founders::suffice).
         Nanos founders_since = base::never;
         Nanos founders_at{};
+        /// The total length of the earlier such periods, if only brief shortfalls separate them.
+        Nanos founders_before{};
         bool has_waited_long = false;
         bool logged_wait = false;
         bool is_cut_off = false;
