@@ -16,15 +16,13 @@ base::SendWindow::Limits Raft::catch_up_limits(const Progress& progress) const {
 }
 
 Nanos Raft::log_transfer_delay() const {
-    Nanos delay = base::transfer_delay(options_.election_min);
-    // An entry may wait for the previous write to end. Followers report only slow writes, so use
-    // the local write time as an estimate. Allowing for all of it would endanger the lease.
+    const Nanos delay = base::transfer_delay(options_.election_min);
+    // Followers acknowledge bulk data on arrival, so the leader measures only the links.
+    if (role_ == Role::leader) return delay;
+    // An entry may wait for the previous write to end. Use the local write time as an estimate.
+    // Allowing for all of it would endanger the lease.
     const Nanos for_disk = std::min(last_write_took_, slow_write()) * 3 / 4;
-    if (role_ != Role::leader) return delay + std::max(for_disk, allowance_for(write_time_));
-    delay += for_disk;
-    for (const auto& [id, progress] : leading_.progress)
-        delay = std::max(delay, catch_up_limits(progress).delay);
-    return delay;
+    return delay + std::max(for_disk, allowance_for(write_time_));
 }
 
 Index Raft::delivered_index(Moment now) const {

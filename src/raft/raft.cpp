@@ -11,6 +11,17 @@ namespace quorate::raft {
 
 namespace {
 
+/// Returns whether `entries` are at least as large as the smallest piece of a base::SendWindow.
+bool is_bulk_data(const Entries& entries) {
+    std::size_t bytes = 0;
+    for (const Entry& entry : entries) bytes += entry.data.size();
+    return bytes >= 2048;
+}
+
+}  // namespace
+
+namespace {
+
 void check_usable(const Options& options) {
     QUORATE_CHECK(options.self, "the node id must be set");
     QUORATE_CHECK(options.heartbeat > Nanos{0} && options.heartbeat < options.election_min,
@@ -245,7 +256,12 @@ void Raft::give_out_messages(Moment now, Output& out) {
                                       std::make_move_iterator(replies_.end()));
     } else {
         out.send_now = std::move(requests_);
-        if (disk_is_slow(now)) answer_ahead_of_disk(out.send_now);
+        // The leader sizes a transfer's window by the time until the reply. That time must not
+        // include a noticeable write, which the leader cannot distinguish from a queue on the link.
+        const bool skews_window =
+            last_write_took_ >= base::transfer_delay(options_.election_min) / 10 &&
+            is_bulk_data(out.entries);
+        if (disk_is_slow(now) || skews_window) answer_ahead_of_disk(out.send_now);
         out.send_after_persist = std::move(replies_);
     }
     if (disk_stalled_) out.send_after_persist.clear();  // They would accumulate without a limit.

@@ -44,6 +44,23 @@ INSTANTIATE_TEST_SUITE_P(EachKind, ThinLinkTransfer,
                                          StateTransfer::carry_over, StateTransfer::repair,
                                          StateTransfer::none));
 
+TEST(UploadBesideSlowDisks, DoesNotOverflowAShortQueue) {
+    for (const Nanos sync_time : {30ms, 60ms, 200ms}) {
+        LargeState::Plan plan = pumping_station(StateTransfer::repair);
+        plan.state_bytes = 1'500'000;
+        plan.profile.spec.durable = true;
+        plan.profile.sync_time = sync_time;
+        plan.profile.weather.delay_min = plan.profile.weather.delay_max = 7500us;
+        plan.profile.links.queue = 50ms;
+        for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+            Counters counters;
+            const Story story(false);
+            LargeState state(plan, seed, story, counters);
+            EXPECT_EQ(violated_rule([&] { state.run(); }), "none") << plan.describe();
+        }
+    }
+}
+
 TEST(LargeStateChecker, DetectsATransferThatIsTooSlow) {
     LargeState::Plan plan = pumping_station(StateTransfer::replacement);
     plan.profile.compaction.chunk_bytes = 100;

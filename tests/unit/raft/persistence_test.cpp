@@ -129,6 +129,24 @@ TEST(Persistence, RepliesAheadOfTheDiskOnlyWhileThePreviousWriteWasSlow) {
     EXPECT_TRUE(solo.answers(append_of(1, 3, 1, {command(4, 1)}), true).empty());
 }
 
+TEST(Persistence, AcknowledgesTheArrivalOfBulkDataUnlessTheDiskIsFast) {
+    const auto replies_ahead = [](Nanos write_time, std::size_t bytes) {
+        OnASlowDisk solo;
+        solo.raft.persisted(solo.now, solo.under_way.last_persisting);
+        solo.answers(append_of(1, 2, 1, {command(3, 1)}), true);
+        solo.wait(write_time);
+        solo.raft.persisted(solo.now, 3);
+        Entry entry = command(4, 1);
+        entry.data = Payload(std::string(bytes, 'x'));
+        const std::vector<AppendReply> ahead = solo.answers(append_of(1, 3, 1, {entry}), true);
+        for (const AppendReply& reply : ahead) EXPECT_EQ(reply.match, 3U);
+        return !ahead.empty();
+    };
+    EXPECT_TRUE(replies_ahead(10ms, 2048));
+    EXPECT_FALSE(replies_ahead(10ms, 100));
+    EXPECT_FALSE(replies_ahead(1ms, 2048));
+}
+
 TEST(Persistence, ASlowDiskHoldsUpNoRefusal) {
     const Append beyond_the_log = append_of(1, 7, 1);
     const std::vector<AppendReply> now = OnASlowDisk().answers(beyond_the_log, true);
