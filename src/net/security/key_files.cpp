@@ -120,14 +120,14 @@ Error cannot_write(const std::string& file, int error) {
 /// The secret that `find` sees in the file's content, if that is nobody else's business.
 template <class Find>
 Result<std::string> read_secret(const std::string& option, const std::string& file,
-                                const Find& find) {
+                                const Find& find, bool may_be_binary = false) {
     struct stat state {};
     if (stat(file.c_str(), &state) != 0) {
         return Error{ErrorCode::bad_argument,
                      option + " (" + support::excerpt(file) + ") cannot be read: " + reason(errno)};
     }
     std::error_code error;
-    const auto content = read_small_file(file, error);
+    const auto content = read_small_file(file, error, may_be_binary);
     if (!content) {
         return Error{ErrorCode::bad_argument,
                      option + " (" + support::excerpt(file) + ") " + content.error().message};
@@ -212,7 +212,8 @@ std::optional<std::string> find_value(std::string_view content, std::string_view
     return std::move(values.front().second);
 }
 
-Result<std::string> read_small_file(const std::string& file, std::error_code& error) {
+Result<std::string> read_small_file(const std::string& file, std::error_code& error,
+                                    bool may_be_binary) {
     const auto fail = [&](int cause) {
         error.assign(cause, std::generic_category());
         return Error{ErrorCode::bad_argument,
@@ -228,7 +229,12 @@ Result<std::string> read_small_file(const std::string& file, std::error_code& er
     if (size < 0) return fail(errno);
     if (size > static_cast<ssize_t>(max_file_bytes)) return fail(0);
     content.resize(static_cast<std::size_t>(size));
-    return support::decode_text(std::move(content));
+    Result<std::string> text = support::decode_text(content);
+    // UTF-16 and UTF-32 begin with a byte order mark or with a character that contains a zero byte.
+    const bool is_wide = std::string_view(content).substr(0, 2).find('\0') != std::string::npos ||
+                         content.starts_with(support::utf16_little_endian) ||
+                         content.starts_with(support::utf16_big_endian);
+    return text || !may_be_binary || is_wide ? text : content;
 }
 
 }  // namespace quorate::net
@@ -282,9 +288,8 @@ Result<> save_token(const std::string& file) {
 }
 
 Result<std::string> load_token(const std::string& file) {
-    return net::read_secret("Security::token", file, [&](const std::string& content) {
-        return net::find_token(file, content);
-    });
+    const auto find = [&](const std::string& content) { return net::find_token(file, content); };
+    return net::read_secret("Security::token", file, find, true);
 }
 
 }  // namespace quorate

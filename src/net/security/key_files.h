@@ -30,8 +30,10 @@ std::optional<PublicKey> public_key_of(const std::string& secret_key);
 /// The value of `NAME = VALUE` in a key file's content; nothing if it isn't there exactly once.
 std::optional<std::string> find_value(std::string_view content, std::string_view name);
 /// Returns the content of `file` as support::decode_text() does. Fails if `file` is not a regular
-/// file of up to 4 KiB, and also sets `error` if a system call fails.
-Result<std::string> read_small_file(const std::string& file, std::error_code& error);
+/// file of up to 4 KiB, and also sets `error` if a system call fails. With `may_be_binary`,
+/// returns binary data unchanged.
+Result<std::string> read_small_file(const std::string& file, std::error_code& error,
+                                    bool may_be_binary = false);
 
 inline constexpr const char* public_key_name = "public-key";
 inline constexpr const char* secret_key_name = "secret-key";

@@ -3,6 +3,8 @@
 #include <malloc.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 
 #include "net/security/curve.h"
 #include "tests/integration/net/foreign_socket.h"
@@ -377,6 +379,22 @@ TEST(KeyFiles, AreWrittenOnceAndReadBack) {
     EXPECT_FALSE(load_secret_key(file)) << "everybody's secret is none";
     EXPECT_FALSE(load_secret_key(folder.path("nowhere")));
     EXPECT_FALSE(load_secret_key(folder.path()));
+}
+
+TEST(KeyFiles, ReadsABinaryTokenButRefusesUtf16WithoutAMark) {
+    using namespace std::string_literals;
+    Folder folder;
+    const auto load = [&](const std::string& bytes) {
+        std::ofstream(folder.path("token"), std::ios::binary) << bytes;
+        std::filesystem::permissions(folder.path("token"), std::filesystem::perms::owner_all);
+        return load_token(folder.path("token"));
+    };
+    const std::string binary = "\x91\x07z\0\xE3\rq\0\x80"s;
+    ASSERT_TRUE(load(binary));
+    EXPECT_EQ(*load(binary), binary);
+    const auto wide = load("a\0b\0c\0"s);
+    ASSERT_FALSE(wide);
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "NUL", wide.error().message);
 }
 
 TEST(KeyFiles, ATokenIsMadeThatNobodyGuesses) {
