@@ -109,6 +109,10 @@ Result<> write_metadata(Folder& folder, const Metadata& metadata) {
     return replace_file(folder, metadata_name, text_of(metadata));
 }
 
+Result<> write_blank_metadata(Folder& folder, const Metadata& metadata) {
+    return replace_file(folder, metadata_name, text_of(metadata, 1));
+}
+
 Result<> update_metadata_format(Folder& folder) {
     if (is_gone(folder, metadata_name)) return Done{};
     const auto text = read_file(folder, metadata_name);

@@ -39,6 +39,8 @@ Result<> check_no_undo_pending(const Folder& folder, const std::string& path);
 /// snapshots or the files of an interrupted recovery, or if an undo was interrupted.
 Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path);
 Result<> write_metadata(Folder& folder, const Metadata& metadata);
+/// Writes format 1, so that every release can use the directory until it holds data.
+Result<> write_blank_metadata(Folder& folder, const Metadata& metadata);
 /// Rewrites a metadata file of format 1. Does nothing if the file is missing or invalid.
 Result<> update_metadata_format(Folder& folder);
 

@@ -22,7 +22,8 @@ Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::
     if (!metadata) return metadata.error();
     if (!*metadata) {
         const MemberId owner = random.id<MemberId>();
-        if (auto written = write_metadata(folder, {group, owner}); !written) return written.error();
+        if (auto written = write_blank_metadata(folder, {group, owner}); !written)
+            return written.error();
         return owner;
     }
     if ((*metadata)->group.empty()) {

@@ -59,6 +59,15 @@ protected:
     std::map<Node, std::string> refusals_;
 };
 
+class OlderLeaderless : public OlderPeers {
+protected:
+    OlderLeaderless() {
+        world_.configure = [](Node, group::LoopOptions& options) {
+            options.spec.kind = Kind::membership;
+        };
+    }
+};
+
 class OlderData : public OlderPeers {
 protected:
     /// Stops a group of older members, and updates two. Returns as soon as the level has risen.
@@ -164,6 +173,15 @@ TEST_P(OlderData, AnOlderVoterThatReturnsAfterItsEvictionGetsNoEntries) {
     expect_node_2_to_need_the_update();
 }
 
+TEST_P(OlderLeaderless, OnlyAStartingMemberStopsBesideAnOlderGroup) {
+    start({0}, current_level);
+    start({1, 2}, older_level);
+    EXPECT_TRUE(refusals_.empty());
+    start({0}, current_level);
+    expect_only_refusal(0, "runs a release of Quorate before 0.4.0");
+}
+
+INSTANTIATE_TEST_SUITE_P(Volatile, OlderLeaderless, ::testing::Values(false));
 INSTANTIATE_TEST_SUITE_P(VolatileAndDurable, OlderPeers, ::testing::Bool());
 INSTANTIATE_TEST_SUITE_P(Durable, OlderData, ::testing::Values(true));
 

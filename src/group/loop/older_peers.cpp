@@ -60,7 +60,7 @@ std::optional<std::string> OlderPeers::take(const wire::Frame& frame) {
 std::optional<std::string> OlderPeers::take_reply(const wire::Header& from,
                                                   const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
-    const bool works = theirs.incarnation ? theirs.quorum && theirs.leader : theirs.company;
+    const bool works = context_.is_leaderless() ? theirs.company : theirs.quorum && theirs.leader;
     if (!works || !is_starting() || context_.life.is_leaving()) return std::nullopt;
     if (group_.machine) {
         if (from.incarnation != group_.incarnation() || !is_below_level()) return std::nullopt;
@@ -79,7 +79,7 @@ std::optional<std::string> OlderPeers::take_reply(const wire::Header& from,
 }
 
 bool OlderPeers::is_starting() const {
-    return context_.is_leaderless() ? !discovery_.had_company() : !context_.life.was_admitted();
+    return context_.is_leaderless() ? discovery_.is_newcomer() : !context_.life.was_admitted();
 }
 
 bool OlderPeers::is_below_level() const {
@@ -106,7 +106,7 @@ bool OlderPeers::delays_start() const {
     };
     const auto is_awaited = [&](const auto& each) {
         const auto& [endpoint, target] = each;
-        return !target.answered && endpoint != sender_.own_endpoint() &&
+        return !target.answered && !target.hinted && endpoint != sender_.own_endpoint() &&
                now < target.added_at + context_.timing().election_min;
     };
     const bool may_have_older =
@@ -124,7 +124,7 @@ bool OlderPeers::has_announced(MemberId id) {
 }
 
 bool OlderPeers::may_hear(MemberId id) {
-    return !is_below_level() || (has_announced(id) && !delays_start());
+    return !is_below_level() || !is_starting() || (has_announced(id) && !delays_start());
 }
 
 /// An older process would skip the entry that raises the level, and misapply the later ones. Absent
@@ -132,7 +132,11 @@ bool OlderPeers::may_hear(MemberId id) {
 /// roster only in a volatile group, whose absent members cannot restart, and on its own last check.
 bool OlderPeers::may_send_to(MemberId id) {
     if (peers_.is_older(id)) return false;
-    if (!group_.leads()) return may_hear(id);
+    if (!group_.leads()) {
+        // A durable candidate queries the voters now, so that its first Appends need not wait.
+        if (context_.run > 0 && group_.raft->role() != raft::Role::follower) has_announced(id);
+        return may_hear(id);
+    }
     has_led_below_level_ |= is_below_level();
     const bool trusts_roster = !context_.options.spec.durable && !has_led_below_level_;
     return (trusts_roster && group_.has(id)) || group_.raft->match_index(id) > 0 ||
