@@ -1,7 +1,7 @@
 // A configuration file: `name = value` lines, as people save and type them. Below `[feeder.A]`
 // stands what holds for that group alone. Pure, but for reading.
 //
-// What is meant beyond doubt is read: UTF-16, a byte-order mark, `Group = …`, quotes around a
+// What is meant beyond doubt is read: a byte order mark, `Group = …`, quotes around a
 // value. Where a line could mean two things (a comment behind a value, or a name with a # in it),
 // it is refused: nothing becomes part of a value without having been meant. Boost's own reader cuts
 // values at every # without a word.

@@ -353,7 +353,7 @@ struct GroupStatus {
     std::string other_leader = {};
     /// The group's protocol level. 0 before the member has joined, and in a leaderless group.
     std::uint16_t protocol_level = 0;
-    /// The oldest release of Quorate that can open the group's data, so that all members can return to it, such as
+    /// The oldest supported release that can open the group's data, so that all members can return to it, such as
     /// "0.4.0". Empty if `protocol_level` is 0, or newer than this member supports.
     std::string oldest_release = {};
     /// The names of the members whose authorized keys differ from this member's. A key that any member authorizes has

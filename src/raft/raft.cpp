@@ -18,10 +18,6 @@ bool is_bulk_data(const Entries& entries) {
     return bytes >= 2048;
 }
 
-}  // namespace
-
-namespace {
-
 void check_usable(const Options& options) {
     QUORATE_CHECK(options.self, "the node id must be set");
     QUORATE_CHECK(options.heartbeat > Nanos{0} && options.heartbeat < options.election_min,
@@ -321,9 +317,8 @@ bool Raft::established() const {
 }
 
 const Raft::Progress& Raft::progress_of(MemberId id) const {
-    static const Progress unknown{};
     const auto found = leading_.progress.find(id);
-    return found == leading_.progress.end() ? unknown : found->second;
+    return found == leading_.progress.end() ? no_progress_ : found->second;
 }
 
 Nanos Raft::heard_at(MemberId id) const {

@@ -681,6 +681,7 @@ private:
         bool held_back = false;  ///< somebody, by the pace, when everybody was last sent something
         std::deque<PendingRead> reads;  ///< in the order of their times
     } leading_{Pace(options_.busy_rate, quiet())};
+    Progress no_progress_;  ///< The defaults, which progress_of() returns.
     std::vector<ReadReady> reads_ready_;
     std::vector<std::uint64_t> reads_lost_;
 

@@ -58,16 +58,15 @@ struct Context {
     std::uint64_t numbers_before_run() const { return run << 40; }
     Moment time{};
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
-    /// In that case options.spec.max_voters is 7
-    /// (base::exchanged_max_voters()). This flag distinguishes the default from an explicit 7.
+    /// In that case options.spec.max_voters is 7 (base::exchanged_max_voters()).
     bool all_vote = false;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure
     /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
 
-    /// The state of run-time changes to the heartbeat interval and timeouts. The RetimingTracker
-    /// class (reconfiguration/retiming_tracker.h) maintains it.
+    /// The history of timing(), which RetimingTracker maintains. It is here because a part that
+    /// computes a timeout or a lease must allow for the earlier values.
     struct Retimed {
         /// The longest lease that may be left over from an earlier incarnation. A lease lasts at
         /// most election_min, which can differ between members. So this is the greatest

@@ -50,6 +50,9 @@ public:
 
     bool was_joined() const { return has_been(Phase::joined) || has_been(Phase::leaving); }
     bool was_in_incarnation() const { return has_been(Phase::catching_up); }
+    /// Returns whether this member has ever been joined while the group had a quorum and a leader.
+    bool was_led() const { return was_led_; }
+    void mark_as_led() { was_led_ = true; }
     /// Returns whether this member must not take part in a founding: it has join_only, or a repair
     /// has discarded its data, which it must get back from an existing incarnation.
     bool only_joins() const { return only_joins_ || has_been(Phase::repairing); }
@@ -72,6 +75,7 @@ private:
 
     Phase phase_ = Phase::created;
     std::uint32_t visited_ = 0;  ///< One bit for each phase that apply() has entered.
+    bool was_led_ = false;
     bool only_joins_ = false;
     bool is_admitted_ = false;
     bool was_admitted_ = false;

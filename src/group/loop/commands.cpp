@@ -298,7 +298,7 @@ void CommandHandler::take_commands(std::span<io::Command> commands) {
     parts_.armed_actions.record_dispatches();
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (std::size_t next = 0; next < commands.size();) {
-        const bool may_send_run = next + 1 < commands.size() && has_reached_leader_ &&
+        const bool may_send_run = next + 1 < commands.size() && context_.life.was_led() &&
                                   !context_.life.has_stopped() && !context_.life.is_leaving() &&
                                   backlog_.empty() && early_requests_.empty() &&
                                   !context_.copy_budget.is_spent();
@@ -388,7 +388,7 @@ void CommandHandler::on_command(io::Command& command, std::unique_ptr<StagedCopy
     // to existing polls, so they need not wait behind a new timed action that is queued until the
     // voters' wall clocks have been measured.
     const bool overtakes =
-        has_reached_leader_ && base::is_one_of<io::SendVote, io::CallOffAction>(command);
+        context_.life.was_led() && base::is_one_of<io::SendVote, io::CallOffAction>(command);
     if (waits && !overtakes && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
@@ -414,7 +414,7 @@ void CommandHandler::apply_readiness() {
 /// Returns whether this member is likely to join the group soon for the first time, so that
 /// requests should wait instead of failing.
 bool CommandHandler::is_joining_first_group() const {
-    if (has_reached_leader_) return false;
+    if (context_.life.was_led()) return false;
     // If this member has joined and is leaving for good, its requests may still wait, so that they
     // get into the log before its Leave entry.
     if (context_.life.is_leaving() && (!context_.life.is_joined() || parts_.leaving.stays_member()))
@@ -444,7 +444,8 @@ bool CommandHandler::must_queue(const io::Command& command) const {
 /// must_queue() becomes false. It is then handled like a new request, and so fails if this member
 /// has not joined.
 void CommandHandler::go_on_with_requests() {
-    if (!has_reached_leader_) has_reached_leader_ = !parts_.proposer.check_can_commit();
+    if (!context_.life.was_led() && !parts_.proposer.check_can_commit())
+        context_.life.mark_as_led();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
         if (must_queue(early_requests_.front().command) && now() < early_requests_.front().deadline)
             return;

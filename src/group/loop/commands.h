@@ -45,8 +45,6 @@ private:
         std::unique_ptr<StagedCopy> staged;  ///< The copy of a large command's data, or null.
     };
     std::deque<EarlyRequest> early_requests_;
-    /// True from the first time that this member is in the group with a quorum and a leader.
-    bool has_reached_leader_ = false;
 };
 
 }  // namespace quorate::group

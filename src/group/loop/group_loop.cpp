@@ -327,11 +327,7 @@ void GroupLoop::Impl::on_heartbeat() {
     if (finished()) return;
     peers_.recount_peers();
     if (context_.is_leaderless()) parts_.leaderless.on_heartbeat();
-    if (inside_ && group_.machine->level() > context_.options.level) {
-        return transitions_.refuse(
-            "the group " + context_.options.group +
-            " uses a newer protocol level than this member supports: upgrade this member");
-    }
+    if (!membership_.check_level()) return;
     if (inside_ && !context_.life.is_leaving()) membership_.rejoin_if_needed();
     parts_.messages.on_heartbeat();
     parts_.questions.on_heartbeat();

@@ -17,9 +17,8 @@ void MembershipDriver::look_for_group() {
         parts_.founding.restart_wait();
         context_.set_join_problem({});
     }
-    // joining_.on_turn() may have given this member a new id. Peers then treat it as a new
-    // receiver, and start the sequence numbers of their application messages at 0. Reset
-    // `messages_` to match.
+    // Joining may have given this member a new id. Peers then treat it as a new receiver, and start
+    // the sequence numbers of their application messages at 0.
     if (context_.self != former) parts_.messages.reset();
     if (!inside_ && !parts_.joining.is_under_way() && !parts_.joining.receives_state())
         parts_.founding.begin_if_possible();
@@ -33,6 +32,15 @@ void MembershipDriver::store_data_holders() {
     if (!holders) return;
     holders_write_ = ++parts_.last_write;
     parts_.store->write(holders_write_, {.data_holders = std::move(holders)});
+}
+
+/// Stops this member and returns false if its group has adopted a level that it does not support.
+bool MembershipDriver::check_level() {
+    if (!inside_ || group_.machine->level() <= context_.options.level) return true;
+    transitions_.refuse(
+        "the group " + context_.options.group +
+        " uses a newer protocol level than this member supports: upgrade this member");
+    return false;
 }
 
 /// Requests readmission if this member was evicted, has restarted since it was admitted, or has

@@ -21,6 +21,7 @@ public:
     // ---- in every heartbeat ----
     void check_quorum();
     void store_data_holders();
+    bool check_level();
     void rejoin_if_needed();
     void check_access();
 

@@ -85,7 +85,8 @@ void PathWatch::log_changes(const std::vector<PathStatus>& paths) {
         // The end of a fault is logged at the same level as the fault.
         const bool warns = std::exchange(history.has_warned, is_fault) || is_fault;
         const LogLevel level = warns ? LogLevel::warning : LogLevel::info;
-        context_.log(LogModule::net, level, path_change_message(path));
+        if (context_.logs(LogModule::net, level))
+            context_.log(LogModule::net, level, path_change_message(path));
     }
     std::erase_if(histories_, [now](const auto& entry) { return entry.second.listed_at != now; });
 }
