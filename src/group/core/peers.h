@@ -163,8 +163,7 @@ public:
     bool is_older(MemberId id) const;
     /// Returns Peer::newest_level, or 0 if the peer is unknown.
     std::uint16_t level_of(MemberId id) const;
-    /// Returns false if the peer is dead or older, or was not located since it or this member
-    /// started.
+    /// Returns whether the peer has sent a Raft message, and is neither dead nor older.
     bool is_present(MemberId id) const;
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,

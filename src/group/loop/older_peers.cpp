@@ -102,7 +102,7 @@ bool OlderPeers::delays_start() const {
     // A leader of 0.4.0 keeps older members below level 7, and only their own replies reveal them.
     const auto is_in_lower_group = [this](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
-        return theirs.quorum && theirs.level < context_.options.level;
+        return theirs.quorum && theirs.level == 0 && answers(context_, peers_, each.second);
     };
     const auto is_awaited = [&](const auto& each) {
         const auto& [endpoint, target] = each;

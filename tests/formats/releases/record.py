@@ -22,7 +22,8 @@ YEAR_2100_S = 4_102_444_800
 def build_programs(build: Path, work: Path) -> Programs:
     """Links sample_member.cpp against the static libraries in the build directory `build`."""
     source = Path(re.findall(r"CMAKE_HOME_DIRECTORY:INTERNAL=(.*)", (build / "CMakeCache.txt").read_text())[0])
-    level = re.search(r"newest_level = (\d+)", (source / "src/consensus/commands.h").read_text())
+    headers = "".join(header.read_text() for header in (source / "src/consensus").glob("*.h"))
+    level = re.search(r"newest_level = (\d+)", headers)
     programs = Programs(work / f"member-{level and level[1]}-{source.name}", build / "bin/quorate",
                         int(level[1]) if level else 0)
     if programs.level > 0:

@@ -16,6 +16,7 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
     rival.incarnation = {0, 1};
     rival.leader = consensus::member(7);
     rival.quorum = rival.lease = true;
+    rival.seniority = wire::Seniority{.age = std::chrono::hours(1), .size = 3};
     const AgeTracker ages(here.context, here.known, here.peers, here.post, nullptr);
     Rivals rivals(here.context, here.known, here.peers, here.watch, ages, here.sizes,
                   here.clocks.wall());
