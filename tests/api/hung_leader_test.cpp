@@ -62,6 +62,7 @@ TEST(HungLeader, ChoosesTheComponentThatWasAliveOverOneOfHigherPriority) {
     room.cluster.hang(room.host(1));
     room.cluster.add_invariant("member 1 never leads", [&] { return !room.group(1).am_leader(); });
     EXPECT_TRUE(room.gets_lease(2, 8s));
+    EXPECT_TRUE(room.keeps_lease(2, 10s));
 }
 
 TEST(HungLeader, KeepsTheLeaseIfAllComponentsAreBusyAtAboutTheSameTime) {

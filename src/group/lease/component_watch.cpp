@@ -44,7 +44,11 @@ bool ComponentWatch::is_silent() const {
 }
 
 raft::Attention ComponentWatch::attention() const {
-    if (has_lapsed_) return raft::Attention::lapsed;
+    // A component that has ignored the probe may be about to count as silent, so its priority must
+    // not attract leadership.
+    const bool ignores_probe =
+        !context_.options.member.component_timeout && silent_for_ >= 2 * probe_after;
+    if (has_lapsed_ || ignores_probe) return raft::Attention::lapsed;
     // The last sign of life must be recent, because this component may have begun the same long
     // task as the leader's a little later. But it must count for longer than a hand-over takes.
     const Nanos recent =
