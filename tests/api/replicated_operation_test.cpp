@@ -91,6 +91,11 @@ TEST(ReplicatedOperation, InFlightCommandsDoNotRecreateARemovedStateMachine) {
     for (const std::size_t remover : {0, 1, 2}) {
         TableGroup plant(3);
         plant.start_replicas();
+        // A replica whose first Attach is still under way would create the machine again.
+        ASSERT_TRUE(plant.await([&] {
+            const auto machines = plant.group(0).metrics().machines;
+            return !machines.empty() && machines[0].replicas.size() == 3;
+        }));
         ASSERT_TRUE(plant[remover].replicated.remove());
         int refused = 0;
         for (std::size_t i = 0; i < 90; ++i) {
