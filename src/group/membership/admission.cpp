@@ -128,9 +128,6 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         return;
     }
     if (group_.has(id, start.run) || !group_.raft->is_up_to_date()) return;
-    // Only a Hello shows that the newcomer is no older process.
-    if (id != context_.self && peers_.level_of(id) == 0)
-        return peers_.request_reply(request.self.endpoint, context_.now());
     if (newcomers_.size() >= max_newcomers && !newcomers_.contains(id)) return;
     Newcomer& newcomer = newcomers_[id];
     if (newcomer.first_asked == Nanos{}) newcomer.first_asked = context_.now();
@@ -166,6 +163,9 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         }
         return;
     }
+    // Only a Hello shows that the newcomer is no older process.
+    if (id != context_.self && peers_.level_of(id) == 0)
+        return peers_.request_reply(request.self.endpoint, context_.now());
     if (context_.now() < newcomer.propose_at) return;
     newcomer.propose_at = context_.now() + context_.timing().election_max;
     context_.audit.record_join(sender_.origin_of(id), request.self.name);

@@ -163,7 +163,8 @@ TEST_F(Access, ADatagramThatIsNoBeaconIsNotHeard) {
         alone.turn(inputs);
         inputs.clear();
     };
-    for (int i = 0; i < 100 && alone.status().state != State::leader; ++i) pass(20ms);
+    for (int i = 0; i < 100 && alone.status().protocol_level != consensus::newest_level; ++i)
+        pass(20ms);
     ASSERT_EQ(alone.status().state, State::leader);
 
     const GroupStatus before = alone.status();
