@@ -166,7 +166,10 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
 /// since it was sent (RFC 9002, section 6.1.2).
 void Channel::detect_losses(Nanos now) {
     const Path& path = paths_.fastest();
-    const Nanos threshold = std::max(path.round_trip, path.latest_round_trip) * 9 / 8;
+    Nanos threshold = std::max(path.round_trip, path.latest_round_trip) * 9 / 8;
+    // On a slow link, each loss moves frames from TCP to datagrams on all paths. Jitter must not
+    // count as loss there, or those datagrams would cause the next one.
+    if (mode(now) == Mode::slow) threshold = std::max(threshold, path.timeout());
     timers_.loss.stop();
     int losses = 0;
     for (; !sent_packets_.empty() && sent_packets_.front().number <= confirmed_;

@@ -1,6 +1,7 @@
 #include "channel/paths.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace quorate::channel {
@@ -126,8 +127,11 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
         const Arrivals& from = incoming_[i];
         if (from.number == 0) continue;
         packet.report_count = static_cast<std::uint8_t>(i + 1);
+        // On a path that reorders, the latest gaps are probably packets that are still on their way.
+        const std::uint64_t recent = (std::uint64_t{1} << std::min(2 * from.reordering, 63U)) - 1;
+        const double lost = std::max(from.missed - std::popcount(from.missing & recent), 0.0);
         packet.reports[i] = {from.sequence, packet.sent_us + from.clock_offset_us,
-                             static_cast<std::uint16_t>(total_loss * from.missed / from.expected)};
+                             static_cast<std::uint16_t>(total_loss * lost / from.expected)};
     }
     const bool any_up = any_is_up();
     std::array<char, max_packet_bytes> buffer;
@@ -154,6 +158,7 @@ void Paths::receive(const Packet& packet, Nanos now) {
         const std::uint32_t age = from.sequence - packet.sequence;
         if (age >= 64 || (from.missing >> age & 1) == 0) return;
         from.missing ^= std::uint64_t{1} << age;
+        from.reordering = std::max(from.reordering, age);
         from.missed = std::max(from.missed - 1, 0.0);
         return;
     }
@@ -161,6 +166,7 @@ void Paths::receive(const Packet& packet, Nanos now) {
         from.decay_at = now + loss_half_life;
         from.expected /= 2;
         from.missed /= 2;
+        from.reordering /= 2;
     }
     // A long gap is an outage, which Path::state reflects. Exclude it from the loss rate.
     const std::uint32_t gap = packet.sequence - from.sequence - 1;

@@ -82,6 +82,7 @@ private:
         /// A bitmap of the recent packets that were counted as lost, so that receive() can correct
         /// `missed` if one arrives late. Bit N stands for sequence number `sequence - N`.
         std::uint64_t missing = 0;
+        std::uint32_t reordering = 0;  ///< by how many packets one has recently been overtaken
         Nanos decay_at = base::long_ago;
     };
 

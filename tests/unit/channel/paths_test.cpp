@@ -27,6 +27,9 @@ TEST(Paths, DoNotReportAReorderedPacketAsLost) {
     EXPECT_EQ(loss_after(1), 0);
     EXPECT_EQ(loss_after(3), 65535 / 3);
     EXPECT_EQ(loss_after(2), 0);
+    // The path is now known to reorder, so a gap counts only once further packets have arrived.
+    EXPECT_EQ(loss_after(5), 0);
+    EXPECT_EQ(loss_after(6), 65535 / 6);
 }
 
 }  // namespace
