@@ -93,9 +93,9 @@ public:
     }
 
 private:
-    void submit(std::string command) {
+    void submit(const std::string& command) {
         is_submitting_ =
-            queue_.submit(std::move(command), [this](const auto&) { is_submitting_ = false; }).ok();
+            queue_.submit(command, [this](const auto&) { is_submitting_ = false; }).ok();
     }
 
     quorate::Group& group_;

@@ -18,8 +18,8 @@ public:
     explicit ReplicaWorker(Group& group);
 
     /// Submits a command that overwrites the start of the state. It must not start with '+'.
-    Request submit(std::string command, Completion done) {
-        return replica_.submit(std::move(command), std::move(done));
+    Request submit(std::string_view command, Completion done) {
+        return replica_.submit(command, std::move(done));
     }
     /// Submits commands of 64 KiB, one at a time, until the state has at least `bytes` bytes.
     void grow(std::uint64_t bytes);

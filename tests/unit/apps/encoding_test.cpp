@@ -73,9 +73,8 @@ TEST(Base64, AcceptsOnlyTheCanonicalForm) {
     EXPECT_EQ(support::to_base64("\xFF\x01"), "/wE=");
     EXPECT_EQ(support::from_base64("/wE="), "\xFF\x01");
     EXPECT_EQ(support::from_base64(""), "");
-    for (const char* text : {"/wE", "/wE==", "/wF=", "/wE=\n", "/w E=", "/wE=AAAA", "_wE=",
-                             "\xC3\xA9"
-                             "AA"})
+    for (const char* text :
+         {"/wE", "/wE==", "/wF=", "/wE=\n", "/w E=", "/wE=AAAA", "_wE=", "AA\xC3\xA9"})
         EXPECT_FALSE(support::from_base64(text)) << text;
 }
 
