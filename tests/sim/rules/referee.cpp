@@ -76,7 +76,7 @@ void Referee::applied(Process& process, const raft::Entry& entry) {
     }
     commands_.applied(process.life, entry, digest_of(entry));
     note_opening_poll(process, entry);
-    note_applied_command(entry);
+    note_applied_command(process, entry);
     if (watch(process).has_joined)
         watch(process).roles.applies(entry.index, process.loop->machine()->level());
     if (profile_.role_of(process.node) != Role::witness) {

@@ -198,7 +198,7 @@ private:
     void note_standby_request(const Process& process, const io::Command& command);
     void note_standby_outcome(const Process& process, const RequestDone& done);
     void check_leader_command(const Process& process, const raft::Entry& entry);
-    void note_applied_command(const raft::Entry& entry);
+    void note_applied_command(const Process& process, const raft::Entry& entry);
     void check_standby(const Process& process);
     void forget_lost_writes();
 

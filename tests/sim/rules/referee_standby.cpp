@@ -50,11 +50,14 @@ void Referee::check_leader_command(const Process& process, const raft::Entry& en
     if (message->for_machine) ++counters_.leader_commands;
 }
 
-void Referee::note_applied_command(const raft::Entry& entry) {
+void Referee::note_applied_command(const Process& process, const raft::Entry& entry) {
     if (leader_requests_.empty() || entry.kind != raft::EntryKind::application) return;
     const auto command = consensus::decode(entry.data);
     const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
-    if (message != nullptr && message->as_leader) leader_requests_.applied(message->data.view());
+    // The entry of a sender that an earlier entry has evicted has no effect on any member.
+    if (message != nullptr && message->as_leader &&
+        process.loop->machine()->find_member(message->from) != nullptr)
+        leader_requests_.applied(message->data.view());
 }
 
 void Referee::check_standby(const Process& process) {
