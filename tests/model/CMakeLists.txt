@@ -34,3 +34,8 @@ broken_pair_test(a_leader_without_a_vote_ends_the_last_voter none_yields -DCLEAN
 broken_pair_test(obeying_a_rival_overwrites_a_write writes_survive -DFALSE_STATEMENTS -DOBEY_A_RIVAL)
 broken_pair_test(continuations_in_one_epoch_share_tokens tokens_differ -DFALSE_STATEMENTS -DSAME_EPOCH)
 broken_pair_test(yielding_by_seniority_can_end_both_members one_survives -DFALSE_STATEMENTS -DJUNIOR_YIELDS)
+
+model_test(one_fit_machine_survives_its_fences fences holds -DCUTS=3)
+model_test(new_roles_after_a_flap_end_both_machines fences one_stays_on -DCUTS=2 -DTRUST_NEW_ROLES)
+model_test(an_attempt_beyond_its_turn_ends_both_machines fences one_stays_on -DCUTS=1 -DSTART_LATE)
+model_test(an_unfit_leader_ends_the_fit_standby fences the_fit_stays_on -DCUTS=1 -DIGNORE_HEALTH)
