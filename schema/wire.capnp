@@ -289,6 +289,11 @@ struct VoteReply {
   promisedForNs @6 :Int64;
   clock @7 :ClockReport;        # set if the voter knows the group clock
   writeTimeUs @8 :UInt32;       # microseconds that the sender's last disk write took; 0 if it was fast
+  # The voter's last entry.
+  heldIndex @9 :UInt64;
+  heldTerm @10 :UInt64;
+  heldToken @11 :UInt32;
+  heldChecksum @12 :UInt32;
 
   enum Refusal {
     none @0;
@@ -328,7 +333,7 @@ struct Entry {
     # An encoded Log.Command with application data. Empty when sent to a witness that holds a seat.
     application @4 :Data;
   }
-  token @5 :UInt32;             # of a no-op: TermSpan.token
+  token @5 :UInt32;             # of a no-op: TermSpan.token; of any other entry: its running checksum, or 0
 }
 
 struct Append {
@@ -345,6 +350,9 @@ struct Append {
   votersHeard @10 :UInt8;       # voters that the leader has heard from recently, including itself; 0 if not reported
   mayFail @11 :UInt8;           # how many of those voters can fail before the group loses its quorum
   prevToken @12 :UInt32;        # TermSpan.token of prevTerm
+  prevChecksum @13 :UInt32;     # the running checksum at prevIndex; 0 if unknown
+  handOver @14 :UInt8;          # raft::HandOver, for a receiver that is stopping
+  diskStalled @15 :Bool;        # see AppendReply.diskStalled
 }
 
 # A sample of the group clock, sent by the leader to one follower. askedNs echoes rawNs from the
@@ -404,9 +412,13 @@ struct AppendReply {
   wall @15 :WallSample;         # set in the first reply after a Tick
   heldFor @16 :UInt16;          # the part of the time since sentNs that was not spent on the network,
                                 # in units of 100 us and rounded up; 0 if not reported
-  stopping @17 :Bool;           # the sender is a member of a pair, and is giving up its vote
+  stopping @17 :Bool;           # the sender is stopping; in a pair, it gives up its vote
   attentive @18 :Bool;          # the sender's component is running, and has been for a while
   lapsed @19 :Bool;             # the sender's component is silent, or was recently
+  # The sender's last entry, or the one that contradicts the Append. 0 unless it is of `term`.
+  heldIndex @20 :UInt64;
+  heldToken @21 :UInt32;
+  heldChecksum @22 :UInt32;
 }
 
 struct InstallSnapshot {
@@ -418,6 +430,7 @@ struct InstallSnapshot {
   state @5 :Data;  # the chunk of the serialized snapshot (see Log.State) that starts at `offset`
   offset @6 :UInt64;
   done @7 :Bool;                # this is the last chunk
+  checksum @8 :UInt32;          # the running checksum at `index`; 0 if unknown
 }
 
 struct SnapshotReply {
@@ -729,6 +742,7 @@ struct MemberInfo {
   alive @5 :Bool;
   properties @6 :List(Log.Property);
   endpoint @7 :Text;
+  diskStalled @8 :Bool;
 }
 
 struct PollRecord {

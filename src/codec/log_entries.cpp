@@ -78,10 +78,10 @@ bool read_configuration(capn::Configuration::Reader reader, std::size_t members,
 
 void write_entry(capn::Entry::Builder builder, const raft::Entry& entry) {
     builder.setTerm(entry.term);
+    builder.setToken(entry.kind == raft::EntryKind::noop ? entry.token() : entry.checksum);
     switch (entry.kind) {
         case raft::EntryKind::noop:
             builder.setNoop();
-            builder.setToken(entry.token());
             break;
         case raft::EntryKind::configuration:
             write_configuration(builder.initConfiguration(), *entry.configuration);
@@ -98,6 +98,7 @@ void write_entry(capn::Entry::Builder builder, const raft::Entry& entry) {
 bool read_entry(capn::Entry::Reader reader, const std::shared_ptr<const void>& owner,
                 std::size_t members, raft::Entry& entry) {
     entry.term = reader.getTerm();
+    if (!reader.isNoop()) entry.checksum = reader.getToken();
     switch (reader.which()) {
         case capn::Entry::NOOP:
             entry.kind = raft::EntryKind::noop;

@@ -203,6 +203,7 @@ SeatPlan founding_seats(const Founding& founding) {
         plan.voters.push_back(member.id);
         plan.witnesses.push_back(member.id);
     }
+    if (founding.spec.pair) plan.seats = static_cast<std::uint32_t>(plan.voters.size());
     plan.learners = find_seatless(founding.roster, plan.voters);
     return plan;
 }

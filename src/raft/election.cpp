@@ -179,6 +179,8 @@ void Raft::ask_for_votes(const ElectionRequest& request) {
 void Raft::become_leader(Moment now) {
     role_ = Role::leader;
     leader_ = following_.last_leader = options_.self;
+    led_term_ = hard_state_.term;
+    hand_over_ = HandOver::unknown;
     campaign_.grants.clear();
     following_.succession.reset();
     leading_.transfer.reset();

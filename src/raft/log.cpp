@@ -26,6 +26,8 @@ void Log::reset(std::shared_ptr<const Snapshot> snapshot) {
     snapshot_ = std::move(snapshot);
     kept_ = 0;
     before_first_term_ = snapshot_->term;
+    before_first_checksum_ = snapshot_->checksum;
+    adopted_index_ = adopted_checksum_ = 0;
     entries_.clear();
     terms_ = snapshot_->terms;
     if (terms_.spans.empty()) terms_.spans.push_back({snapshot_->term, snapshot_->index});
@@ -44,6 +46,25 @@ std::optional<Term> Log::term_at(Index index) const {
     if (index + 1 == first_index()) return before_first_term_;
     if (index < first_index() || index > last_index()) return std::nullopt;
     return entries_[index - first_index()].term;
+}
+
+std::uint32_t Log::checksum_at(Index index) const {
+    if (index + 1 < first_index() || index > last_index()) return 0;
+    if (index == adopted_index_) return adopted_checksum_;
+    if (index < first_index()) return before_first_checksum_;
+    return index == last_index() ? entries_.back().checksum : at(index).checksum;
+}
+
+bool Log::is_forked_at(Index index, Term term, std::uint32_t checksum) const {
+    if (checksum == 0) return false;
+    const std::uint32_t own = checksum_at(index);
+    return own != 0 && own != checksum && term_at(index) == term;
+}
+
+void Log::adopt_checksum(Index index, std::uint32_t checksum) {
+    if (checksum == 0 || index < adopted_index_ || checksum_at(index) != 0) return;
+    adopted_index_ = index;
+    adopted_checksum_ = checksum;
 }
 
 const Entry& Log::at(Index index) const {
@@ -100,6 +121,7 @@ void Log::truncate_from(Index index) {
     QUORATE_CHECK(index > snapshot_->index,
                   "entries covered by the snapshot are committed and must not be truncated");
     if (index <= last_index()) entries_.shorten_to(index - first_index());
+    if (index <= adopted_index_) adopted_index_ = adopted_checksum_ = 0;
     while (terms_.spans.back().first >= index) terms_.spans.pop_back();
     // Section 4.1: a server that loses a configuration entry returns to the one before.
     while (configurations_.back().since >= index) configurations_.pop_back();
@@ -112,7 +134,10 @@ Entries Log::compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep)
                   "the snapshot's term must match the log's term at that index");
     const Index covered = snapshot->index + 1 - first_index();
     const Index drop = covered - std::min<Index>(covered, keep);
-    if (drop > 0) before_first_term_ = entries_[drop - 1].term;
+    if (drop > 0) {
+        before_first_term_ = entries_[drop - 1].term;
+        before_first_checksum_ = checksum_at(first_index() + drop - 1);
+    }
     Entries removed = entries_.part(0, drop);
     entries_.drop_front(drop);
     kept_ = covered - drop;

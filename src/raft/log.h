@@ -23,6 +23,12 @@ public:
     std::optional<Term> term_at(Index index) const;
     /// Returns the terms of all held entries and of the most recent compacted ones. Never empty.
     const TermHistory& terms() const { return terms_; }
+    /// Returns Entry::checksum at `index`, or 0 if that is unknown or term_at() has no value.
+    std::uint32_t checksum_at(Index index) const;
+    /// Returns whether the entry at `index` has `term`, but is known to have another checksum.
+    bool is_forked_at(Index index, Term term, std::uint32_t checksum) const;
+    /// Records the leader's checksum for `index`, unless one is known. Keeps only the latest.
+    void adopt_checksum(Index index, std::uint32_t checksum);
     const Entry& at(Index index) const;  ///< must be held
     /// … or one behind the last.
     Entries::const_iterator find(Index index) const;
@@ -58,6 +64,9 @@ private:
     std::shared_ptr<const Snapshot> snapshot_;
     Index kept_ = 0;  ///< entries held that the snapshot covers too
     Term before_first_term_ = 0;
+    std::uint32_t before_first_checksum_ = 0;
+    Index adopted_index_ = 0;
+    std::uint32_t adopted_checksum_ = 0;
     Entries entries_;  ///< from first_index() on
     TermHistory terms_;
     struct Standing {

@@ -110,6 +110,11 @@ bool Raft::is_stopping(MemberId id) const {
     return progress_of(id).stopping;
 }
 
+void Raft::set_hand_over(HandOver state) {
+    if (hand_over_ != state) tell_all();
+    hand_over_ = state;
+}
+
 /// A follower's progress exists as long as it is in the latest configuration.
 void Raft::sync_progress(Start newcomers) {
     const Configuration& current = configuration();
@@ -130,13 +135,19 @@ void Raft::sync_progress(Start newcomers) {
 }
 
 /// C_old,new is committed: C_new follows by itself, whoever leads by now (section 4.3).
-void Raft::leave_joint_if_committed() {
+void Raft::leave_joint_if_committed(Moment now) {
     if (!configuration().joint() || configuration_index() > commit_index_) return;
     auto next = std::make_shared<Configuration>(configuration());
     next->outgoing.clear();
     next->outgoing_seats = 0;
     std::erase_if(next->witnesses, [&](const MemberId& id) { return !next->is_voter(id); });
     append_own(EntryKind::configuration, {}, std::move(next));
+    // A removed voter never receives C_new, so a last heartbeat ends its wait for a successor.
+    for (auto& [id, progress] : leading_.progress) {
+        const auto term = log_.term_at(progress.match);
+        if (progress.stopping && term && !configuration().contains(id))
+            send_append(now, id, progress, progress.match, *term, {});
+    }
     sync_progress(Start::probe);
 }
 

@@ -31,6 +31,15 @@ struct ElectionRequest {
     Nanos sent{};
 };
 
+/// Identifies an entry in the log of a reply's sender (forks.cpp). All 0 if it names none.
+struct HeldEntry {
+    Index index = 0;
+    Term term = 0;
+    std::uint32_t token = 0;  ///< of the leader of `term` (term_history.h)
+    std::uint32_t checksum = 0;
+    bool operator==(const HeldEntry&) const = default;
+};
+
 enum class VoteRefusal : std::uint8_t {
     none,
     stale_term,  ///< the voter's term is higher
@@ -51,6 +60,7 @@ struct ElectionReply {
     Nanos owed{};
     Nanos promised_for{};  ///< as in AppendReply
     Nanos write_time{};    ///< as in AppendReply
+    HeldEntry held{};      ///< the voter's last entry
 };
 
 /// How many voters a leader hears, and how many of them may die without costing the group its
@@ -60,6 +70,14 @@ struct Backing {
     std::uint8_t voters = 0;
     std::uint8_t may_fail = 0;
     bool operator==(const Backing&) const = default;
+};
+
+/// The leader's answer to voters that are stopping: whether they should wait for a successor.
+enum class HandOver : std::uint8_t {
+    unknown,
+    unneeded,     ///< A quorum remains without them, or no successor could complete one.
+    progressing,  ///< The quorum needs them until a successor is ready.
+    stalled,      ///< That successor has failed, or acknowledges nothing new.
 };
 
 /// AppendEntries (section 3.5); without entries it is a heartbeat.
@@ -83,6 +101,9 @@ struct Append {
     /// sent along.
     bool follows_entries = false;
     std::uint32_t prev_token = 0;  ///< of the leader of `prev_term` (term_history.h); 0 if unknown
+    std::uint32_t prev_checksum = 0;         ///< Entry::checksum at `prev_index`
+    HandOver hand_over = HandOver::unknown;  ///< set only for a receiver that is stopping
+    bool disk_stalled = false;               ///< Raft::set_disk_stalled()
 };
 /// Whether two Appends of one leader differ in their receivers' ranks alone, so that what is built
 /// of one can be sent as the other. A witness gets withheld what a member gets whole.
@@ -112,6 +133,8 @@ struct AppendReply {
     bool disk_stalled = false;                 ///< Raft::set_disk_stalled()
     bool stopping = false;                     ///< Raft::set_stopping()
     Attention attention = Attention::unknown;  ///< Raft::set_attention()
+    /// The sender's last entry, or the one that contradicts the Append, if it is of `term`.
+    HeldEntry held{};
 };
 
 /// A chunk of the state for a follower that the log no longer reaches (section 5.3, figure 5.3).

@@ -114,6 +114,7 @@ void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Config
     entry.kind = kind;
     entry.data = std::move(data);
     entry.configuration = std::move(changed);
+    entry.checksum = next_checksum(entry);
     leading_.uncommitted_bytes += counted_bytes(entry);
     // Followers must react to votes, timed actions and membership changes at once.
     if (kind != EntryKind::application) leading_.notices.interrupt(entry.index);
@@ -131,6 +132,8 @@ void Raft::become_follower(Moment now, Term term, MemberId leader) {
     if (leader && leader == leading_.preferred) leading_.preferred = {};
     following_.succession.reset();
     following_.contradicted_since = base::never;
+    following_.leaders_disk_stalled = false;
+    hand_over_ = HandOver::unknown;
     campaign_.grants.clear();
     leading_.progress.clear();
     leading_.transfer.reset();
@@ -271,7 +274,7 @@ bool Raft::is_saving_hard_state() const {
 
 bool Raft::is_disk_stalled(MemberId id) const {
     if (id == options_.self) return disk_stalled_;
-    return progress_of(id).disk_stalled;
+    return id == leader_ ? following_.leaders_disk_stalled : progress_of(id).disk_stalled;
 }
 
 Entries Raft::compact(Index index, State state, std::size_t keep) {
@@ -280,6 +283,7 @@ Entries Raft::compact(Index index, State state, std::size_t keep) {
     auto covered = std::make_shared<Snapshot>();
     covered->index = index;
     covered->term = *log_.term_at(index);
+    covered->checksum = log_.checksum_at(index);
     covered->configuration = log_.configuration_at(index);
     covered->state = std::move(state);
     if (log_.terms().has_tokens()) covered->terms = log_.terms().up_to(index);

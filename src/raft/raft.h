@@ -195,8 +195,11 @@ public:
     /// member still supports its leader, but drops the messages that would have to wait for the
     /// disk.
     void set_disk_stalled(bool stalled) { disk_stalled_ = stalled; }
-    /// Reports to the leader that this member wants to give up its vote, and declines leadership.
+    /// Reports to the leader that this member is stopping, and declines leadership.
     void set_stopping(bool stopping) { stopping_ = stopping; }
+    /// On the leader, sets the answer that its stopping followers get. It returns to `unknown`
+    /// whenever stops_reported() grows, so that no follower gets an answer that ignores its stop.
+    void set_hand_over(HandOver state);
     /// No TimeoutNow leaves before `until` (Moment::elapsed): the owner relies on its lease.
     void keep_lease_until(Nanos until) { lease_kept_until_ = until; }
     /// Campaign at once (the founder, right after a founding). Ignored unless a voter.
@@ -305,10 +308,25 @@ public:
     Nanos writing_since() const {
         return persisting_.empty() ? base::never : persisting_.front().since;
     }
-    /// Returns whether the disk of `id` is stalled. Only a leader knows that of other members.
+    /// Returns whether the disk of `id` is stalled. A follower knows that only of its leader.
     bool is_disk_stalled(MemberId id) const;
     /// On the leader, returns whether the follower `id` has called set_stopping().
     bool is_stopping(MemberId id) const;
+    /// Counts how often a follower has begun to report that it is stopping.
+    std::uint64_t stops_reported() const { return stops_reported_; }
+    /// Returns the value of set_hand_over(), which a follower learns only while it is stopping.
+    HandOver hand_over() const { return hand_over_; }
+    /// On the leader, returns whether `id` has promised in reply to a request of `sent`
+    /// (Moment::elapsed) or later.
+    bool has_answered(MemberId id, Nanos sent) const {
+        return progress_of(id).promised_sent >= sent;
+    }
+    /// On the leader, returns whether `id` lacks entries that it had acknowledged.
+    bool lacks_acknowledged(MemberId id) const {
+        return progress_of(id).match < progress_of(id).former_match;
+    }
+    /// Counts how often a reply has shown that this process was reverted to an earlier state.
+    std::uint64_t reverts_noticed() const { return reverts_noticed_; }
     /// On the leader, returns whether `id` has promised recently, which ends its startup wait.
     bool may_take_over(Moment now, MemberId id) const;
     /// Leader: how many reads wait for a quorum.
@@ -448,13 +466,21 @@ private:
     void on_append(Moment now, MemberId from, const Append& append);
     void hear_of_group(Moment now, const Append& append);
     bool follow(Moment now, MemberId from, Term term);
-    enum class Taken : std::uint8_t { all, mismatch, contradiction };
-    Taken take_entries(Moment now, MemberId from, const Append& append);
+    /// `fork`: the previous entry has the leader's term, but another checksum.
+    enum class Taken : std::uint8_t { all, mismatch, fork, contradiction };
+    Taken take_entries(Moment now, MemberId from, const Append& append, Index fork);
     bool agrees_with_committed(Moment now, MemberId from, Index index, Term term,
                                bool has_diverged);
-    void reply_to_leader(Moment now, MemberId from, AppendReply answer);
+    void reply_to_leader(Moment now, MemberId from, AppendReply answer, bool may_promise = true);
     bool disk_is_slow(Moment now) const;
     void answer_ahead_of_disk(std::vector<Outgoing>& send_now);
+
+    // ---- forks.cpp ----
+    std::uint32_t next_checksum(const Entry& entry) const;
+    HeldEntry held_entry(Index index) const;
+    bool is_fork_of_log(const HeldEntry& theirs) const;
+    Index find_fork(const Append& append) const;
+    bool notices_revert(Moment now, MemberId from, const HeldEntry& theirs);
 
     // ---- snapshot.cpp ----
     void begin_snapshot(Moment now, Progress& progress);
@@ -475,7 +501,7 @@ private:
     // ---- membership.cpp ----
     enum class Start : std::uint8_t { replicate, probe };
     void sync_progress(Start newcomers);
-    void leave_joint_if_committed();
+    void leave_joint_if_committed(Moment now);
     void step_down_if_removed(Moment now);
 
     // ---- transfer.cpp ----
@@ -523,6 +549,8 @@ private:
         } state = State::replicate;
         Index match = 0;
         Index next = 1;
+        Nanos matched_at = base::long_ago;  ///< Moment::elapsed at which `match` last grew
+        Index former_match = 0;  ///< `match` before the follower turned out to lack those entries
         Nanos heard = base::long_ago;           ///< CLOCK_MONOTONIC
         Nanos heard_promptly = base::long_ago;  ///< … of an answer young enough to count
         Nanos promised_sent = base::long_ago;   ///< Moment::elapsed of the newest promised request
@@ -630,6 +658,7 @@ private:
         Nanos pre_vote_dropped_at = base::long_ago;  ///< by network_restored()
         Nanos leader_heard = base::long_ago;  ///< CLOCK_MONOTONIC of the last Append or snapshot
         Nanos contradicted_since = base::never;
+        bool leaders_disk_stalled = false;
         MemberId last_leader;  ///< outlives leader_, for succession
         /// Term and Moment::elapsed of the leader that said the two below, and when that was heard:
         /// a sign of life may overtake what was said before it.
@@ -698,6 +727,11 @@ private:
     Nanos last_write_took_{};  ///< the same, even if it was fast
     bool disk_stalled_ = false;
     bool stopping_ = false;
+    std::uint64_t stops_reported_ = 0;
+    HandOver hand_over_ = HandOver::unknown;
+    /// The last term that this process has led, or 0 once it has followed another leader.
+    Term led_term_ = 0;
+    std::uint64_t reverts_noticed_ = 0;
 };
 
 }  // namespace quorate::raft

@@ -19,7 +19,17 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     if (!follow(now, from, append.term)) return;
     hear_owed(now, append.owed);
     hear_of_group(now, append);
-    const Taken taken = take_entries(now, from, append);
+    const Index fork = find_fork(append);
+    if (fork != 0 && log_.term_at(fork) == append.term) {
+        // The leader contradicts its own entry, which it may have committed. Only a later leader
+        // may replace that entry. The reply makes this one step down.
+        answer.term = hard_state_.term;
+        answer.held = held_entry(fork);
+        answer.hint_index = fork;
+        answer.hint_term = append.term;
+        return reply_to_leader(now, from, answer, false);
+    }
+    const Taken taken = take_entries(now, from, append, fork);
     if (taken == Taken::contradiction) return;
     const Index match = append.prev_index + append.entries.size();
     // A heartbeat may refer to the common prefix of two histories, which disproves no conflict.
@@ -28,6 +38,7 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     answer.accepted = taken == Taken::all;
     if (answer.accepted) {
         commit_index_ = std::max(commit_index_, std::min(append.commit, match));
+        if (append.entries.empty()) log_.adopt_checksum(match, append.prev_checksum);
         // Entries after `match` were not compared, and differ if the leader was restored from a
         // backup. They must not count towards a new commit, or exceed the leader's log. Those that
         // the leader has committed are included, which keeps its probes on a conflicting entry.
@@ -39,10 +50,11 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
         // Back by whole terms (section 3.5): entries of later terms than prev_term can't be the
         // leader's. Committed ones surely are.
         const Index at = log_.last_index_with_term_at_most(append.prev_term, append.prev_index);
-        answer.hint_index = std::max(at, commit_index_);
+        // A fork may begin at any uncommitted entry.
+        answer.hint_index = taken == Taken::fork ? commit_index_ : std::max(at, commit_index_);
         answer.hint_term = log_.term_at(answer.hint_index).value_or(0);
     }
-    reply_to_leader(now, from, answer);
+    reply_to_leader(now, from, answer, taken != Taken::fork);
 }
 
 /// Adopts the successor rank and voter counts of `append`, unless a later Append has overtaken it.
@@ -59,6 +71,8 @@ void Raft::hear_of_group(Moment now, const Append& append) {
     following_.told_at = now.monotonic;
     following_.successor_rank = append.successor_rank;
     following_.backing = append.backing;
+    following_.leaders_disk_stalled = append.disk_stalled;
+    hand_over_ = append.hand_over;
 }
 
 /// Takes `from` as the leader of `term`, which is not an earlier one; false if it can't be.
@@ -78,6 +92,7 @@ bool Raft::follow(Moment now, MemberId from, Term term) {
     }
     following_.leader_heard = now.monotonic;
     following_.timeouts = 0;
+    led_term_ = 0;
     arm_election_timer(now);
     return true;
 }
@@ -101,12 +116,15 @@ bool Raft::agrees_with_committed(Moment now, MemberId from, Index index, Term te
     return agrees;
 }
 
-Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append) {
+/// `fork` is the result of find_fork().
+Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append, Index fork) {
     const TermHistory& terms = log_.terms();
     if (!agrees_with_committed(now, from, append.prev_index, append.prev_term,
-                               terms.has_other_leader(append.prev_term, append.prev_token))) {
+                               terms.has_other_leader(append.prev_term, append.prev_token) ||
+                                   (fork != 0 && fork <= commit_index_))) {
         return Taken::contradiction;
     }
+    if (fork != 0 && fork == append.prev_index) return Taken::fork;
     if (append.prev_index > commit_index_ && log_.term_at(append.prev_index) != append.prev_term) {
         return Taken::mismatch;
     }
@@ -117,7 +135,7 @@ Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append) 
             if (!agrees_with_committed(now, from, entry.index, entry.term, has_diverged)) {
                 return Taken::contradiction;
             }
-        } else if (log_.term_at(entry.index) != entry.term) {
+        } else if (entry.index == fork || log_.term_at(entry.index) != entry.term) {
             break;
         }
         ++known;
@@ -132,14 +150,16 @@ Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append) 
 
 /// Several answers of one turn become one, which stands for the latest and echoes the newest
 /// request.
-void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
+void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer, bool may_promise) {
+    if (answer.held.index == 0 && log_.last_term() == answer.term)
+        answer.held = held_entry(log_.last_index());
     answer.priority = options_.priority;
     answer.declines = declines_ || disk_stalled_ || stopping_;
     answer.stopping = stopping_;
     answer.attention = attention_;
     answer.disk_stalled = disk_stalled_;
     answer.write_time = write_time_;
-    answer.promise = !withholding(now);
+    answer.promise = may_promise && !withholding(now);
     answer.promised_for = promised_for();
     if (answer.promise) {
         promise_to(now, from);

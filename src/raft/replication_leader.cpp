@@ -277,6 +277,10 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
     append.prev_index = prev;
     append.prev_term = prev_term;
     append.prev_token = log_.terms().token_of(prev_term);
+    append.prev_checksum = log_.checksum_at(prev);
+    append.disk_stalled = disk_stalled_;
+    if (progress.stopping)
+        append.hand_over = configuration().contains(id) ? hand_over_ : HandOver::unneeded;
     append.commit = leading_.notices.index();
     append.successor_rank = progress.rank;
     append.backing = following_.backing;
@@ -293,7 +297,8 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
 }
 
 void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) {
-    if (role_ != Role::leader) return;
+    // This check ignores `sent`, because a revert also sets the clock back.
+    if (notices_revert(now, from, reply.held) || role_ != Role::leader) return;
     const auto found = leading_.progress.find(from);
     if (found == leading_.progress.end()) return;
     if (reply.term > hard_state_.term) {
@@ -312,6 +317,10 @@ void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) 
     progress.declines = reply.declines;
     progress.attention = reply.attention;
     progress.disk_stalled = reply.disk_stalled;
+    if (reply.stopping && !progress.stopping) {
+        ++stops_reported_;
+        hand_over_ = HandOver::unknown;
+    }
     progress.stopping = reply.stopping;
     progress.write_time = reply.write_time;
     progress.promises = reply.promise;
@@ -339,7 +348,10 @@ bool Raft::all_have_answered(Nanos sent) const {
 
 void Raft::on_accepted(Moment now, Progress& progress, const AppendReply& reply) {
     if (reply.match > log_.last_index()) return;  // nobody can hold more than this leader sent
-    progress.match = std::max(progress.match, reply.match);
+    if (reply.match > progress.match) {
+        progress.match = reply.match;
+        progress.matched_at = now.elapsed;
+    }
     if (progress.state == Progress::State::snapshot && progress.match < progress.snapshot->index) {
         return;
     }
@@ -389,6 +401,13 @@ void Raft::on_rejected(Moment now, Progress& progress, const AppendReply& reply)
         begin_snapshot(now, progress);
         return;
     }
+    // The request was sent after the acknowledgement had arrived, so the follower was reverted.
+    const bool lacks_match = reply.hint_index < progress.match ||
+                             reply.hint_term < log_.term_at(progress.match).value_or(0);
+    if (lacks_match && reply.sent > progress.matched_at) {
+        progress.former_match = std::max(progress.former_match, progress.match);
+        progress.match = 0;
+    }
     const Index match = log_.last_index_with_term_at_most(reply.hint_term, reply.hint_index);
     // A probe that failed always goes back; its siblings in the pipeline say the same once more.
     const bool probing = progress.state == Progress::State::probe && !progress.probe_due;
@@ -424,7 +443,7 @@ void Raft::advance_commit_as_leader(Moment now, Index index) {
     }
     leading_.notices.note_commit(now.monotonic, index - commit_index_);
     commit_index_ = index;
-    leave_joint_if_committed();
+    leave_joint_if_committed(now);
 }
 
 }  // namespace quorate::raft

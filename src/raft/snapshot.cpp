@@ -66,7 +66,7 @@ void Raft::send_chunk(Moment now, MemberId id, Progress& progress, std::size_t m
     install.sent = leading_.last_asked = now.elapsed;
     install.snapshot = std::make_shared<Snapshot>(
         Snapshot{whole.index, whole.term, whole.configuration,
-                 whole.state.read(progress.chunks_sent, bytes), whole.terms});
+                 whole.state.read(progress.chunks_sent, bytes), whole.terms, whole.checksum});
     if (max_bytes == 0) return send(id, std::move(install));
     progress.chunks_sent += bytes;
     // Only an AppendReply acknowledges the last chunk, even an empty one.
@@ -160,12 +160,14 @@ void Raft::on_install_snapshot(Moment now, MemberId from, const InstallSnapshot&
     }
     if (!follow(now, from, install.term)) return;
     const Snapshot& offered = *install.snapshot;
+    const bool is_fork = log_.is_forked_at(offered.index, offered.term, offered.checksum);
     const bool has_diverged =
-        log_.terms().conflicts_with(offered.terms, std::min(commit_index_, offered.index));
+        log_.terms().conflicts_with(offered.terms, std::min(commit_index_, offered.index)) ||
+        (is_fork && offered.index <= commit_index_);
     if (!agrees_with_committed(now, from, offered.index, offered.term, has_diverged)) return;
     if (offered.index >= commit_index_) following_.contradicted_since = base::never;
     if (offered.index > commit_index_) {
-        if (log_.term_at(offered.index) == offered.term) {
+        if (!is_fork && log_.term_at(offered.index) == offered.term) {
             // The log holds all that the state stands for (section 5.3).
             commit_index_ = offered.index;
         } else {

@@ -43,8 +43,8 @@ SnapshotAssembly::Arrived SnapshotAssembly::take(MemberId sender, const InstallS
     std::optional<State> whole =
         complete.reader ? complete.reader->finish(part) : State(Payload(std::move(complete.state)));
     if (!whole) return {nullptr, true};
-    return {std::make_shared<Snapshot>(
-        Snapshot{part.index, part.term, part.configuration, std::move(*whole), part.terms})};
+    return {std::make_shared<Snapshot>(Snapshot{part.index, part.term, part.configuration,
+                                                std::move(*whole), part.terms, part.checksum})};
 }
 
 }  // namespace quorate::raft

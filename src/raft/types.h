@@ -74,6 +74,9 @@ struct Entry {
     Term term = 0;
     Index index = 0;
     EntryKind kind = EntryKind::noop;
+    /// Covers this entry and the earlier ones of its term (forks.cpp). Only the leader of that term
+    /// computes it. 0 if it is unknown, and for a no-op, which its term identifies.
+    std::uint32_t checksum = 0;
     Payload data;                                        ///< a command, or noop_data()
     std::shared_ptr<const Configuration> configuration;  ///< configurations
 
@@ -90,8 +93,9 @@ struct Snapshot {
     Index index = 0;
     Term term = 0;
     Configuration configuration;
-    State state;             ///< opaque to Raft
-    TermHistory terms = {};  ///< of the covered entries; may be empty
+    State state;                 ///< opaque to Raft
+    TermHistory terms = {};      ///< of the covered entries; may be empty
+    std::uint32_t checksum = 0;  ///< Entry::checksum at `index`
 };
 
 /// What must be on disk before a vote or an acknowledgement leaves (section 3.8).

@@ -38,6 +38,7 @@ void Raft::on_election_request(Moment now, MemberId from, const ElectionRequest&
     answer.sent = request.sent;
     answer.promised_for = promised_for();
     answer.write_time = write_time_;
+    answer.held = held_entry(log_.last_index());
     answer.refusal = refusal_before_term(now, from, request);
     if (answer.refusal == VoteRefusal::none) {
         if (!request.pre_vote && request.term > hard_state_.term) {
@@ -66,6 +67,9 @@ void Raft::on_election_request(Moment now, MemberId from, const ElectionRequest&
 
 void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& reply) {
     if (!configuration().is_voter(from) || reply.sent > now.elapsed) return;
+    // A voter with a forked log has compared only indexes and terms, so its vote proves nothing.
+    if (notices_revert(now, from, reply.held) || (reply.granted && is_fork_of_log(reply.held)))
+        return;
     note_life(from, reply.sent);
     if (reply.granted && reply.write_time > Nanos{})
         campaign_.write_times[from] = std::max(campaign_.write_times[from], reply.write_time);

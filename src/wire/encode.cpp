@@ -296,6 +296,10 @@ struct RaftWriter {
         to.setWriteTimeUs(in_microseconds(m.write_time));
         to.setPreVote(m.pre_vote);
         to.setRefusal(to_schema<capn::VoteReply::Refusal>(m.refusal));
+        to.setHeldIndex(m.held.index);
+        to.setHeldTerm(m.held.term);
+        to.setHeldToken(m.held.token);
+        to.setHeldChecksum(m.held.checksum);
         if (frame.clock) write(to.initClock(), *frame.clock);
         to.setPromisedForNs(m.promised_for.count());
         to.setOwedNs(m.owed.count());
@@ -307,6 +311,9 @@ struct RaftWriter {
         to.setPrevIndex(m.prev_index);
         to.setPrevTerm(m.prev_term);
         to.setPrevToken(m.prev_token);
+        to.setPrevChecksum(m.prev_checksum);
+        to.setHandOver(static_cast<std::uint8_t>(m.hand_over));
+        to.setDiskStalled(m.disk_stalled);
         to.setCommit(m.commit);
         to.setSuccessorRank(m.successor_rank);
         to.setCommitOnly(m.commit_only);
@@ -339,6 +346,9 @@ struct RaftWriter {
         to.setWriteTimeUs(in_microseconds(m.write_time));
         to.setDiskStalled(m.disk_stalled);
         to.setStopping(m.stopping);
+        to.setHeldIndex(m.held.index);
+        to.setHeldToken(m.held.token);
+        to.setHeldChecksum(m.held.checksum);
         to.setAttentive(m.attention == raft::Attention::attentive);
         to.setLapsed(m.attention == raft::Attention::lapsed);
         to.setRawNs(frame.raw.count());
@@ -361,6 +371,7 @@ struct RaftWriter {
         to.setState(as_data(state.view()));
         to.setOffset(m.offset);
         to.setDone(m.done);
+        to.setChecksum(m.snapshot->checksum);
     }
     void operator()(const raft::SnapshotReply& m) {
         auto to = body.initSnapshotReply();

@@ -84,6 +84,8 @@ raft::ElectionReply FrameReader::vote_reply(capn::VoteReply::Reader source) cons
     read.granted = source.getGranted();
     read.write_time = std::chrono::microseconds(source.getWriteTimeUs());
     read.pre_vote = source.getPreVote();
+    read.held = {source.getHeldIndex(), source.getHeldTerm(), source.getHeldToken(),
+                 source.getHeldChecksum()};
     read.refusal = enumerator(source.getRefusal(), raft::VoteRefusal::withheld);
     read.promised_for = time(source.getPromisedForNs());
     read.owed = time(source.getOwedNs());
@@ -104,6 +106,10 @@ raft::Append FrameReader::append(capn::Append::Reader source) const {
     read.prev_index = source.getPrevIndex();
     read.prev_term = source.getPrevTerm();
     read.prev_token = source.getPrevToken();
+    read.prev_checksum = source.getPrevChecksum();
+    if (source.getHandOver() <= static_cast<std::uint8_t>(raft::HandOver::stalled))
+        read.hand_over = static_cast<raft::HandOver>(source.getHandOver());
+    read.disk_stalled = source.getDiskStalled();
     read.commit = source.getCommit();
     read.successor_rank = source.getSuccessorRank();
     read.commit_only = source.getCommitOnly();
@@ -134,6 +140,10 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     read.write_time = std::chrono::microseconds(source.getWriteTimeUs());
     read.disk_stalled = source.getDiskStalled();
     read.stopping = source.getStopping();
+    if (source.getHeldIndex() != 0) {
+        read.held = {source.getHeldIndex(), read.term, source.getHeldToken(),
+                     source.getHeldChecksum()};
+    }
     if (source.getAttentive()) read.attention = raft::Attention::attentive;
     if (source.getLapsed()) read.attention = raft::Attention::lapsed;
     read.sent = time(source.getSentNs());
@@ -144,6 +154,7 @@ raft::InstallSnapshot FrameReader::install_snapshot(capn::InstallSnapshot::Reade
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = source.getIndex();
     snapshot->term = source.getSnapshotTerm();
+    snapshot->checksum = source.getChecksum();
     snapshot->configuration = configuration(source.getConfiguration());
     require(codec::read_terms(source.getConfiguration().getTerms(), snapshot->terms),
             "invalid term history");

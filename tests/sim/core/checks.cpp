@@ -88,6 +88,15 @@ void Checks::started(Node& node) {
     look_at_log(node);
 }
 
+void Checks::reverted(Node& node) {
+    node.reverted_lease = node.raft->lease_until();
+    if (node.leads()) {
+        forked_term_ = node.raft->term();
+        forked_from_ = node.raft->log().last_index() + 1;
+    }
+    started(node);
+}
+
 void Checks::ended(Node& node) {
     lease_.died(node.life);
     seats_.died(node.life);
@@ -129,6 +138,8 @@ void Checks::look_at_log(Node& node) {
 void Checks::stands(Node& node, const raft::Entry& entry, std::optional<Term> term_before) {
     if (entry.index > node.raft->log().snapshot()->index) seats_.cut(node.life, entry.index);
     if (entry.withheld()) return;  // a witness's: of the same index and term, without its content
+    // applied() still requires that all nodes commit the same one of the two histories.
+    if (entry.term == forked_term_ && entry.index >= forked_from_) return;
     const bool first = logs_.stands(the_one, entry, digest_of(entry), term_before);
     if (!entry.configuration) return;
     const raft::Log& log = node.raft->log();
@@ -233,6 +244,9 @@ void Checks::look_at_commit(Node& node) {
 
 void Checks::look_at_lease(Node& node) {
     if (node.role != Role::leader && !node.held_lease) return;
+    // A revert is an unmeasured pause, so only a renewal of that lease must be exclusive.
+    if (node.raft->lease_until() == node.reverted_lease && node.reverted_lease != base::long_ago)
+        return;
     const Nanos now = scheduler_.now();
     const Nanos end = node.clock->when_elapsed(node.raft->lease_until());
     node.held_lease = end > now;

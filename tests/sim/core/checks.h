@@ -34,6 +34,8 @@ public:
     /// Its core was made anew: from nothing, or from its disk.
     void started(Node& node);
     void ended(Node& node);
+    /// Like started(), for a node that continues from a Node::Image.
+    void reverted(Node& node);
     /// After each step.
     void look(Node& node);
     void sent(const Node& node, const raft::Outgoing& outgoing);
@@ -45,6 +47,10 @@ public:
     void acknowledged(Index index, const Command& command) const;
 
 private:
+    /// After a revert, a leader has two histories in this term from this index on.
+    Term forked_term_ = 0;
+    Index forked_from_ = 0;
+
     void look_at_log(Node& node);
     void look_at_role(Node& node);
     void look_at_commit(Node& node);

@@ -24,13 +24,18 @@ std::size_t Clients::pending() const {
         clients_.begin(), clients_.end(), [](const Client& client) { return client.waits; }));
 }
 
+void Clients::resume() {
+    calm_ = false;
+    for (std::uint32_t client = 0; client < clients_.size(); ++client) next_later(client);
+}
+
 void Clients::next_later(std::uint32_t client) {
     world_.scheduler().after(random_.between(Nanos(0), 2 * world_.profile().think),
                              [this, client] { next(client); });
 }
 
 void Clients::next(std::uint32_t client) {
-    if (calm_) return;
+    if (calm_ || clients_[client].waits) return;
     Client& self = clients_[client];
     const bool reads = random_.below(8) < world_.profile().reads_of_8;
     ++self.number;

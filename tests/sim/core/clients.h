@@ -18,6 +18,8 @@ public:
     void begin();
     /// They make no more new requests.
     void calm_down() { calm_ = true; }
+    /// Undoes calm_down().
+    void resume();
     /// Those that still wait for an answer.
     std::size_t pending() const;
     /// Throws RuleBroken when no register explains what they were told.

@@ -71,6 +71,8 @@ constexpr std::array<const char*, branches> names = {
     "disk halted",
     "leader halted",
     "all crashed",
+    "leader reverted",
+    "follower reverted",
     "volatile crashed",
     "volatile replaced",
     "entry withheld",

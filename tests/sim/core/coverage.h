@@ -83,6 +83,8 @@ enum class Branch : std::uint8_t {
     disk_halted,
     leader_halted,
     all_crashed,
+    leader_reverted,
+    follower_reverted,
     // volatile members
     volatile_crashed,
     volatile_replaced,

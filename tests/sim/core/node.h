@@ -128,6 +128,19 @@ struct Node {
     Index configuration_index = 0;
     bool held_lease = false;
     bool hands_on_anew = false;
+    /// The end (Moment::elapsed) of the lease that a revert has brought back.
+    Nanos reverted_lease = base::long_ago;
+
+    /// What the snapshot of a virtual machine holds.
+    struct Image {
+        raft::Raft raft;
+        Disk disk;
+        Registers machine;
+        Index applied = 0;
+        bool lacks = false;
+        Moment time;
+    };
+    Image image() { return {*raft, disk, machine, applied, lacks, clock->now()}; }
 
     Node(std::uint32_t number_, MemberId id_, bool durable_,
          std::shared_ptr<const raft::Snapshot> founding)

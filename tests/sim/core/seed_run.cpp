@@ -6,6 +6,7 @@
 #include "tests/sim/core/clients.h"
 #include "tests/sim/core/driver.h"
 #include "tests/sim/core/faults.h"
+#include "tests/sim/core/revert.h"
 #include "tests/sim/core/settling.h"
 
 namespace quorate::sim::core {
@@ -41,6 +42,10 @@ public:
         driver_.calm_down();
         clients_.calm_down();
         faults_.end();
+        settling_.run();
+        clients_.resume();
+        revert_one_member(world_, dice_.next());
+        clients_.calm_down();
         settling_.run();
         clients_.judge();
     }

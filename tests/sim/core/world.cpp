@@ -170,6 +170,31 @@ void World::crash(Node& node) {
     if (!node.durable) hit(Branch::volatile_crashed);
 }
 
+void World::revert(Node& node, const Node::Image& image) {
+    tell(node, "is reverted to a snapshot with its memory");
+    hit(image.raft.role() == raft::Role::leader ? Branch::leader_reverted
+                                                : Branch::follower_reverted);
+    checks_.ended(node);
+    drop_requests(node, true);
+    node.reads.clear();
+    node.inbox.clear();
+    node.raft = std::make_unique<raft::Raft>(image.raft);
+    node.disk = image.disk;
+    node.machine = image.machine;
+    node.applied = image.applied;
+    node.lacks = image.lacks;
+    const Moment origin = node.clock.emplace(scheduler_, SimClock::Settings{}).now();
+    node.clock.emplace(scheduler_,
+                       SimClock::Settings{.monotonic = image.time.monotonic - origin.monotonic,
+                                          .elapsed = image.time.elapsed - origin.elapsed,
+                                          .raw = image.time.raw - origin.raw});
+    node.last_turn = node.clock->now();
+    node.planned = base::never;
+    ++node.plan;
+    checks_.reverted(node);
+    finish(node, node.last_turn);
+}
+
 /// Design rule 13: a disk that fails halts that group.
 void World::halt(Node& node) {
     tell(node, "can't write to its disk: it halts");

@@ -35,6 +35,8 @@ public:
     void crash(Node& node);
     /// A durable node that is down or halted, with what its disk kept.
     void restart(Node& node, bool reboot);
+    /// Continues from `image`. Requires that the node's disk is idle.
+    void revert(Node& node, const Node::Image& image);
     void pause(Node& node) { node.paused = true; }
     void resume(Node& node);
     void suspend(Node& node);

@@ -35,11 +35,11 @@ std::optional<raft::Entry> again(const raft::Entry& entry, std::size_t members =
 
 TEST(LogEntries, SurviveARoundTrip) {
     const std::vector<raft::Entry> entries{
-        {7, 1, raft::EntryKind::noop, {}, {}},
-        {7, 2, raft::EntryKind::command, Payload(std::string("open breaker 7")), {}},
-        {8, 3, raft::EntryKind::application, Payload(std::string(100000, 'x')), {}},
-        {8, 4, raft::EntryKind::application, {}, {}},  // a witness's copy has no payload
-        {9, 5, raft::EntryKind::configuration, {}, five_voters()}};
+        {7, 1, raft::EntryKind::noop, 0, {}, {}},
+        {7, 2, raft::EntryKind::command, 0, Payload(std::string("open breaker 7")), {}},
+        {8, 3, raft::EntryKind::application, 0, Payload(std::string(100000, 'x')), {}},
+        {8, 4, raft::EntryKind::application, 0, {}, {}},  // a witness's copy has no payload
+        {9, 5, raft::EntryKind::configuration, 0, {}, five_voters()}};
     for (const raft::Entry& entry : entries) {
         const auto read = again(entry);
         ASSERT_TRUE(read) << entry.index;
@@ -55,7 +55,7 @@ TEST(LogEntries, SurviveARoundTrip) {
 }
 
 TEST(LogEntries, AreRejectedIfTheConfigurationHasTooManyMembers) {
-    const raft::Entry entry{9, 5, raft::EntryKind::configuration, {}, five_voters()};
+    const raft::Entry entry{9, 5, raft::EntryKind::configuration, 0, {}, five_voters()};
     EXPECT_TRUE(again(entry, 5));
     EXPECT_FALSE(again(entry, 4));
 }

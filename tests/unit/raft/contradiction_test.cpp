@@ -45,7 +45,7 @@ TEST_F(ContradictedFollower, DetectsAnAppendThatConflictsWithCommittedTerms) {
 
 TEST_F(ContradictedFollower, DetectsAnotherLeaderOfTheSameTermAlsoAfterCompaction) {
     const auto noop = [](std::uint32_t token) {
-        return Entry{4, 4, EntryKind::noop, noop_data(token), nullptr};
+        return Entry{4, 4, EntryKind::noop, 0, noop_data(token), nullptr};
     };
     const auto heartbeat = [](Term term, std::uint32_t token) {
         Append append = append_of(term, 4, 4, {}, 4);

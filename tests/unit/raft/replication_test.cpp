@@ -30,7 +30,7 @@ TEST(Replication, WhatOnlyTellsACommitIsNotAnswered) {
 
     Solo follower;
     Append append = append_of(1, 0, 0);
-    append.entries.push_back({1, 1, EntryKind::noop, {}, nullptr});
+    append.entries.push_back({1, 1, EntryKind::noop, 0, {}, nullptr});
     follower.hear(2, append);
     EXPECT_EQ(follower.count<AppendReply>(2), 1u);
     Append told = append_of(1, 1, 1);

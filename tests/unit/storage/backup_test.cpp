@@ -105,7 +105,7 @@ public:
         change.request = index;
         change.parts = {
             registry::Create{.path = '/' + std::to_string(index), .data = Payload(data)}};
-        return {term, index, raft::EntryKind::application, consensus::encode(change), nullptr};
+        return {term, index, raft::EntryKind::application, 0, consensus::encode(change), nullptr};
     }
     raft::Index last() const { return group_.index; }
     void append(int count) {
@@ -128,13 +128,13 @@ public:
         for (int i = 0; i < count; ++i) {
             const consensus::OrderedMessage message{consensus::member(1), ++group_.index, 0,
                                                     Payload(std::string(bytes, 'x')), 1};
-            write({.entries = {{term_, last(), raft::EntryKind::application,
+            write({.entries = {{term_, last(), raft::EntryKind::application, 0,
                                 consensus::encode(message), nullptr}}});
         }
     }
     void leave() {
         const consensus::Leave leave{consensus::member(1), Departure::lost};
-        write({.entries = {{term_, ++group_.index, raft::EntryKind::command,
+        write({.entries = {{term_, ++group_.index, raft::EntryKind::command, 0,
                             consensus::encode(leave), nullptr}}});
     }
     void compact() {

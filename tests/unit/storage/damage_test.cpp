@@ -75,8 +75,8 @@ TEST_F(StoredData, DetectsAZeroedEndOfTheLogAfterACleanStop) {
 TEST_F(StoredData, DetectsAMissingNewestSegmentAfterACrash) {
     LogWriter writer(folder, owner, 2, recover(folder, owner, nullptr)->log_state, limits);
     io::LogStore::Write write;
-    write.entries.push_back(
-        {1, 21, raft::EntryKind::command, Payload(std::string(limits.file_bytes, 'x')), nullptr});
+    write.entries.push_back({1, 21, raft::EntryKind::command, 0,
+                             Payload(std::string(limits.file_bytes, 'x')), nullptr});
     ASSERT_TRUE(writer.begin() && writer.add(write) && writer.sync());
     find_files();
     ASSERT_TRUE(folder.remove(log));

@@ -17,11 +17,11 @@ protected:
     DamagedBeforeASnapshot() {
         EXPECT_TRUE(writer_.begin());
         enter(first, {});
-        write({.entries = {{1, 1, raft::EntryKind::noop, raft::noop_data(first_leader), nullptr},
-                           {1, 2, raft::EntryKind::noop, {}, nullptr},
-                           {1, 3, raft::EntryKind::noop, {}, nullptr}},
+        write({.entries = {{1, 1, raft::EntryKind::noop, 0, raft::noop_data(first_leader), nullptr},
+                           {1, 2, raft::EntryKind::noop, 0, {}, nullptr},
+                           {1, 3, raft::EntryKind::noop, 0, {}, nullptr}},
                .applied = 1});
-        write({.entries = {{1, 4, raft::EntryKind::application, Payload(victim), nullptr}}});
+        write({.entries = {{1, 4, raft::EntryKind::application, 0, Payload(victim), nullptr}}});
     }
 
     /// Returns a snapshot whose last entry is the first of the last term in `terms`.

@@ -12,7 +12,7 @@ std::vector<Body> bodies_ending_with(const Payload& payload) {
     for (const auto kind : {raft::EntryKind::command, raft::EntryKind::application}) {
         raft::Append alone = append(0, 0);
         alone.entries = {};
-        alone.entries.push_back({7, alone.prev_index + 1, kind, payload, nullptr});
+        alone.entries.push_back({7, alone.prev_index + 1, kind, 0, payload, nullptr});
         bodies.emplace_back(RaftFrame{alone});
         bodies.emplace_back(RaftFrame{alone, Tick{}});
     }

@@ -71,14 +71,15 @@ inline raft::Append append(std::size_t commands, std::size_t bytes) {
     result.owed = base::Nanos(13);
     result.backing = {5, 2};
     result.sent = base::Nanos(123'456'789);
-    result.entries.push_back({7, 101, raft::EntryKind::noop, {}, nullptr});
+    result.entries.push_back({7, 101, raft::EntryKind::noop, 0, {}, nullptr});
     result.entries.push_back({7,
                               102,
                               raft::EntryKind::configuration,
+                              0,
                               {},
                               std::make_shared<raft::Configuration>(joint_configuration())});
     for (std::size_t i = 0; i < commands; ++i) {
-        result.entries.push_back({7, 103 + i, raft::EntryKind::command,
+        result.entries.push_back({7, 103 + i, raft::EntryKind::command, 0,
                                   Payload(std::string(bytes, static_cast<char>('a' + i % 26))),
                                   nullptr});
     }
