@@ -11,6 +11,12 @@ constexpr std::size_t min_piece_bytes = 2048;
 /// Scaling alone keeps the ratio of two windows that share a link. Adding this amount evens it out.
 constexpr std::size_t fair_share_bytes = 256;
 constexpr Nanos transfer_idle_time = std::chrono::seconds(1);
+
+/// Returns the smallest window. If copies of a piece queue behind each other on a slow link, the
+/// lease matters more than the share of the headers.
+std::size_t min_window_bytes(const SendWindow::Limits& limits) {
+    return min_piece_bytes / std::clamp<std::size_t>(limits.copies, 1, 4);
+}
 }  // namespace
 
 std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
@@ -66,8 +72,8 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
         // A reply that waited for a disk covers several pieces and overstates the rate.
         size_ = std::max(size_, (size_ + fitting) / 2);
     } else {
-        size_ = std::max(
-            {std::min(fitting, size_ + fair_share_bytes), size_ / 2, proven_ / 8, min_piece_bytes});
+        size_ = std::max({std::min(fitting, size_ + fair_share_bytes), size_ / 2, proven_ / 8,
+                          min_window_bytes(limits)});
     }
     size_ = std::min(size_, limits.max_bytes);
 }

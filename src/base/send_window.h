@@ -38,6 +38,7 @@ public:
         Nanos delay{};  ///< how much longer than the fastest piece a piece may take
         std::size_t max_piece_bytes = 0;
         std::size_t max_bytes = 0;  ///< in flight; one piece may exceed it
+        std::size_t copies = 1;     ///< how often each piece crosses the sender's link
     };
 
     /// Returns the size of the next piece, or 0 while the window is full. After a second without

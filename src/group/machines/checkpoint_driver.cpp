@@ -349,7 +349,8 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
     if (should_propose(Step::upload, checkpoint.id, progress)) upload.next = 0;
     upload.next = std::max(upload.next, uploaded);
     const std::size_t chunk_bytes = context_.options.compaction.chunk_bytes;
-    const base::SendWindow::Limits limits{raft.log_transfer_delay(), chunk_bytes, 8 * chunk_bytes};
+    const base::SendWindow::Limits limits{raft.log_transfer_delay(), chunk_bytes, 8 * chunk_bytes,
+                                          group_.roster().size() - 1};
     // A commit needs only a majority, and would leave a follower on a slower link far behind.
     upload.window.acknowledge(
         context_.now(), group_.leads() ? raft.delivered_index(context_.time) : uploaded, limits);
