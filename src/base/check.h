@@ -15,6 +15,8 @@ CheckHandler set_check_handler(CheckHandler handler);
 
 [[noreturn]] void check_failed(const char* file, int line, const char* condition,
                                const std::string& what);
+/// Stops the process like check_failed(), but allocates no memory. `what` is a whole sentence.
+[[noreturn]] void out_of_memory(const char* what);
 
 }  // namespace quorate::base
 

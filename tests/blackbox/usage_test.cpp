@@ -312,6 +312,22 @@ TEST(Usage, a_machine_without_threads_is_told_with_the_limits_name) {
     }
 }
 
+TEST(Usage, AMemberThatRunsOutOfMemorySaysSo) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    GTEST_SKIP() << "a sanitizer reserves more memory than the limit";
+#endif
+    for (const int kibibytes : {100'000, 113'000, 126'000}) {
+        // The registry grows until an allocation fails, in whichever thread that happens.
+        Process member(Process::Program{
+            "/bin/sh",
+            {"-c", "yes \"create --sequential /n $(printf %060000d 0)\" | (ulimit -d " +
+                       std::to_string(kibibytes) + " && exec " + QUORATE_EXECUTABLE +
+                       " member --group test.A --size 1 --beacon off >/dev/null)"}});
+        EXPECT_EQ(member.await_exit(), 70);
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, "out of memory: raise", member.errors());
+    }
+}
+
 /// This machine's own name, if it stands for the loopback here; else nothing.
 std::string name_of_the_loopback() {
     char name[256] = "";
