@@ -78,6 +78,7 @@ struct CoordinatorOptions {
     bool registry_needs_key = MemberOptions{}.registry_needs_key;
     bool tie_breaker = MemberOptions{}.tie_breaker;
     std::string application = {};
+    Duration leave_timeout = MemberOptions{}.leave_timeout;
 
     /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs its own.
     MemberOptions member() const;
@@ -110,7 +111,7 @@ private:
 class Coordinator {
 public:
     explicit Coordinator(CoordinatorOptions options);
-    /// Leaves every group, and waits until all have left: at most about 2 s if there is no quorum.
+    /// Leaves every group, and waits until all have left, for at most MemberOptions::leave_timeout.
     /// Durable members stop instead, as by stop_group(), and keep their places. Runs no handlers.
     /// References to groups are void after it.
     ~Coordinator();
@@ -157,6 +158,10 @@ public:
     /// Starts to leave: the others are told through the log, and `Left` comes as the group's last
     /// event, within about 2 s. Later requests fail with `left`, and so does a second
     /// leave_group().
+    ///
+    /// If the quorum needs this member, it waits for as long as a successor is catching up, which GroupStatus::waiting_for
+    /// shows. If that successor fails or MemberOptions::leave_timeout passes, the member still leaves, and the request
+    /// ends with `timeout`.
     Request leave_group(Group& group);
 
     /// As leave_group(), but a durable member keeps its place and its seat. It takes them again when

@@ -62,6 +62,9 @@ struct KeptData {
     /// The oldest supported release that can open this data, such as "0.4.0". Empty if
     /// `protocol_level` is 0, or newer than this release supports.
     std::string oldest_release = {};
+    /// True if the member had left, was evicted or had no seat at the end of its log. The group did not wait for it, so
+    /// any number of acknowledged writes may be missing.
+    bool may_lag = false;
 };
 
 /// Returns a description of the data directory at `path`, without modifying it. Also works on a
@@ -126,8 +129,10 @@ Result<BackupInfo> inspect_backup(const std::string& file);
 /// original directory, and returns the backup's description. If `group` is not empty, the directory
 /// belongs to the group of that name (TYPE.INSTANCE), which can run beside the original. Fails, and
 /// replaces nothing, if the backup is damaged or `path` already holds a member's files. Returns
-/// bad_argument for an invalid `group`.
+/// bad_argument for an invalid `group` or `size`.
+///
+/// With a `size` or `pair`, both replace those of the backup's GroupSpec, so a size alone ends a pair.
 Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
-                                const std::string& group = {});
+                                const std::string& group = {}, std::uint32_t size = 0, bool pair = false);
 
 }  // namespace quorate

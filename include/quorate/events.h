@@ -74,6 +74,8 @@ struct MemberInfo {
     bool alive = true;   ///< heard lately, as far as this member can tell
     std::vector<Property> properties = {};  ///< sorted by name
     std::string endpoint = {};  ///< the address at which the other members reach it
+    /// In a GroupStatus: its disk is DiskState::stalled. A follower knows that only of itself and its leader.
+    bool disk_stalled = false;
     bool operator==(const MemberInfo&) const = default;
 };
 
@@ -347,6 +349,7 @@ struct GroupStatus {
     Duration clock_offset_error{};  ///< bounds the error of that measurement
     /// What this member waits for, and the next step. Equals `join_problem` if that is set. Empty once it has
     /// joined and has a leader, unless a replica or a mirror withholds the lease: it then names that and its problem.
+    /// While the member is leaving, it names the successor for which a slow hand-over waits, or is empty.
     std::string waiting_for = {};
     /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
     /// member has met none within the last seconds. Two components may then act as the leader.
@@ -360,8 +363,9 @@ struct GroupStatus {
     /// access to the group. With more than 16 members, only the leader compares all.
     std::vector<std::string> keys_differ = {};
     bool pair = false;  ///< GroupSpec::pair
-    /// In a pair: the other voter's name, if it has been silent for election_max or blocks the pair with a full disk,
-    /// and this member may continue alone. Otherwise empty. Switch that machine off, then call Group::continue_alone().
+    /// In a pair: the other voter's name, if it has been silent for election_max or blocks the pair with a disk that is
+    /// full or has hung for 20 s, and this member may continue alone. Otherwise empty. Switch that machine off, then
+    /// call Group::continue_alone().
     std::string silent_peer = {};
     bool operator==(const GroupStatus&) const = default;
 };

@@ -159,6 +159,7 @@ public:
     Result<RequestDone> change(const Transaction& parts);
     /// Calls Group::continue_alone() on the member. If the member refuses, RequestDone::error has the reason. The
     /// timeout should exceed twice the group's election_min. After no_answer the member may have continued.
+    /// As an operator's order, it also lets a volatile member that waits to found the pair do so alone, with an empty state.
     Result<RequestDone> continue_alone();
 
 private:

@@ -226,6 +226,9 @@ struct MemberOptions {
     /// values ignore each other. A member without a value joins the first application that it meets, and then ignores
     /// the others. Up to 64 printable characters.
     std::string application = {};
+    /// Bounds leave_group(), stop_group() and the Coordinator's destructor. They take longer than about 2 s only while the
+    /// quorum needs this member, and a successor is making progress. Duration::max() sets no limit.
+    Duration leave_timeout = std::chrono::seconds(5);
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

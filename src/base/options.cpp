@@ -152,6 +152,11 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
             ErrorCode::bad_argument,
             "component_timeout (" + base::in_milliseconds(timeout) + " ms) must be 0 to 24 h"};
     }
+    if (options.leave_timeout < Duration::zero()) {
+        return Error{ErrorCode::bad_argument, "leave_timeout (" +
+                                                  base::in_milliseconds(options.leave_timeout) +
+                                                  " ms) must not be negative"};
+    }
     if (options.clock_error && options.clock == ActionClock::group) {
         return Error{
             ErrorCode::bad_argument,

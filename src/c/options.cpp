@@ -102,6 +102,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "priority") return set(member.priority);
     if (name == "tie_breaker") return set(member.tie_breaker);
     if (name == "component_timeout_ns") return set(member.component_timeout);
+    if (name == "leave_timeout_ns") return set(member.leave_timeout);
     if (name == "keeps_lease") return set(member.keeps_lease);
     if (name == "clock_error_ns") return set(member.clock_error);
     if (name == "timed_messages") return set(member.timed_messages);

@@ -155,6 +155,11 @@ Result<KeptData> inspect_data(const std::string& path) {
     if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     if (const auto machine = storage::apply_all(found.stored)) {
         kept.state_bytes = found.stored.base->state.size();
+        const raft::Configuration* latest = &found.stored.base->configuration;
+        for (const raft::Entry& entry : found.stored.entries) {
+            if (entry.configuration) latest = entry.configuration.get();
+        }
+        kept.may_lag = !latest->is_voter(end.self) || machine->find_member(end.self) == nullptr;
         kept.protocol_level = machine->level();
         kept.oldest_release = machine->oldest_release();
         for (const consensus::MemberRecord& member : machine->roster())
@@ -223,7 +228,7 @@ Result<std::string> undo_repair(const std::string& path) {
 }
 
 Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
-                                const std::string& group) {
+                                const std::string& group, std::uint32_t size, bool pair) {
     if (!group.empty() && !base::is_group_name(group)) {
         return Error{ErrorCode::bad_argument,
                      "invalid group name \"" + support::excerpt(group) +
@@ -234,9 +239,9 @@ Result<BackupInfo> restore_data(const std::string& file, const std::string& path
     const auto seed = seed_for_ids(path);
     if (!seed) return seed.error();
     base::Random random(*seed);
-    const auto beginning =
-        storage::plan_incarnation(backup->machine, backup->source, path,
-                                  std::chrono::system_clock::now().time_since_epoch(), random);
+    const auto beginning = storage::plan_incarnation(
+        backup->machine, backup->source, path, std::chrono::system_clock::now().time_since_epoch(),
+        random, {size, pair});
     if (!beginning) return beginning.error();
 
     std::error_code unknown;

@@ -13,14 +13,19 @@ namespace {
 /// unless `self` is or was a full member.
 Result<consensus::Founding> refound(const consensus::StateMachine& machine, MemberId self,
                                     const std::string& path, base::Nanos realtime,
-                                    base::Random& random) {
+                                    base::Random& random, const NewSize& wanted) {
     if (!self) {
         return unusable_directory(
             path,
             "no readable file contains the member's id: recover from another member's directory");
     }
     const consensus::MemberRecord* record = machine.find_last_join(self);
-    if (record == nullptr || record->role != Role::member) {
+    if (record == nullptr) {
+        return unusable_directory(path,
+                                  "its log does not record that its member has joined: recover "
+                                  "from the directory of another full member");
+    }
+    if (record->role != Role::member) {
         return unusable_directory(
             path,
             "it belongs to a witness or an observer: recover from the directory of a full member");
@@ -34,6 +39,11 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.all_vote = false;
     founding.incarnation = consensus::recovery_id(random.id<IncarnationId>(), founding.incarnation);
     founding.spec.size = machine.coming_size();
+    if (wanted.size != 0 || wanted.pair) {
+        founding.spec.size = wanted.size != 0 ? wanted.size : 2;
+        founding.spec.pair = wanted.pair;
+        if (const auto problem = find_problem(founding.spec)) return *problem;
+    }
     // The group may have failed because a run-time change made its timeouts too short to elect a
     // leader. So if such a change left election_min below its default, restore the defaults.
     GroupSpec with_default = founding.spec;
@@ -72,12 +82,6 @@ Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string
         return unusable_directory(
             path, "it has no readable snapshot: recover from another member's directory");
     }
-    // The group went on without such a member. Only a backup is expected to lack later writes.
-    if (found.stored.self && machine->find_member(found.stored.self) == nullptr) {
-        return unusable_directory(path,
-                                  "it belongs to a member that left the group or was evicted: "
-                                  "recover from another member's directory");
-    }
     const Predecessor from{found.stored.self, found.log_state.end.last,
                            std::max(found.stored.hard_state.term, found.stored.base->term)};
     return plan_incarnation(*machine, from, path, realtime, random);
@@ -85,8 +89,9 @@ Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string
 
 Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& machine,
                                              const Predecessor& from, const std::string& path,
-                                             base::Nanos realtime, base::Random& random) {
-    auto founding = refound(machine, from.self, path, realtime, random);
+                                             base::Nanos realtime, base::Random& random,
+                                             const NewSize& wanted) {
+    auto founding = refound(machine, from.self, path, realtime, random, wanted);
     if (!founding) return founding.error();
 
     const raft::Index last = from.last;

@@ -19,13 +19,19 @@ struct Predecessor {
     raft::Index last = 0;
     raft::Term term = 0;  ///< the highest term that the member knew
 };
+/// The size of a new incarnation, as in restore_data(). The default keeps the stored spec.
+struct NewSize {
+    std::uint32_t size = 0;
+    bool pair = false;
+};
 /// Works like plan_recovery(), for a `machine` that has applied the whole log.
 Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& machine,
                                              const Predecessor& from, const std::string& path,
-                                             base::Nanos realtime, base::Random& random);
+                                             base::Nanos realtime, base::Random& random,
+                                             const NewSize& wanted = {});
 
 /// Returns the log write that initializes the recovered data directory. Fails if `found` is
-/// unreadable, or belongs to a witness, an observer or a former member. `realtime` is used to
+/// unreadable, or belongs to a witness or an observer. `realtime` is used to
 /// choose the epoch (the new incarnation's number). `path` is used in error messages.
 Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string& path,
                                           base::Nanos realtime, base::Random& random);

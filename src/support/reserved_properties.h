@@ -7,5 +7,7 @@ namespace quorate::support {
 inline constexpr const char* tie_breaker_property = "quorate.tie_breaker";
 /// The state of the member's program (standby/program_status.h).
 inline constexpr const char* program_property = "quorate.program";
+/// The state of the member's fence (standby/fence_status.h).
+inline constexpr const char* fence_property = "quorate.fence";
 
 }  // namespace quorate::support

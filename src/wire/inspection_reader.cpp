@@ -165,7 +165,7 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),
                                 enumerator(member.getRole(), Role::witness), member.getVoter(),
                                 member.getAlive(), properties(member.getProperties()),
-                                endpoint_or_none(member.getEndpoint())});
+                                endpoint_or_none(member.getEndpoint()), member.getDiskStalled()});
     }
     return read;
 }

@@ -106,6 +106,7 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
         members[i].setRole(to_schema<log::Role>(member.role));
         members[i].setVoter(member.voter);
         members[i].setAlive(member.alive);
+        members[i].setDiskStalled(member.disk_stalled);
         members[i].setEndpoint(as_text(member.endpoint));
         if (member.properties.empty()) continue;
         consensus::write_properties(members[i].initProperties(count_of(member.properties.size())),

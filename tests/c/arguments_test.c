@@ -202,7 +202,7 @@ static void recognizes_every_released_option_name(void) {
         "size max_voters durable heartbeat_ns election_min_ns election_max_ns peer_timeout_ns "
         "refound_after_ns beacon_hops dscp join_only trust_refusals priority component_timeout_ns "
         "keeps_lease clock_error_ns timed_messages autoreply drop_stale_leader_messages "
-        "mailbox_bytes auto_repair registry_needs_key "
+        "mailbox_bytes leave_timeout_ns auto_repair registry_needs_key "
         "keep_state_on_reset replay_from waits_for_place mailbox_commands mailbox_events "
         "message_bytes link_messages link_bytes uncommitted_bytes kept_entries kept_bytes "
         "open_polls peers clock_drift_ppm lock_memory worker_priority worker_cpu action_priority "

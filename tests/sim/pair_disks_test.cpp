@@ -1,6 +1,7 @@
 // Tests a durable pair whose disks are full or slow.
 #include <gtest/gtest.h>
 
+#include "standby/program_status.h"
 #include "tests/sim/small_world.h"
 #include "tests/sim/world/pair_faults.h"
 
@@ -46,9 +47,37 @@ protected:
         EXPECT_TRUE(world_.run_until(5s, [&] { return succeeded_ == 1; }));
     }
 
+    void expect_fence_of_hung_disk(Node hung) {
+        const Node survivor = 1 - hung;
+        world_.set_sync_time(hung, 1h);
+        world_.submit(member(leader_), tracked_write("blocked"));
+        run_for(19s);
+        for (const Node node : {hung, survivor}) {
+            const GroupStatus& status = member(node).mailbox.status();
+            EXPECT_EQ(standby::assess_pair(status).value().problem,
+                      "the disk of " + member(hung).label() + " is stalled");
+            EXPECT_FALSE(would_fence(node));
+        }
+        EXPECT_TRUE(member(leader_).holds_lease());
+        ASSERT_TRUE(world_.run_until(2s, [&] { return would_fence(survivor); }));
+        EXPECT_FALSE(would_fence(hung));
+        world_.power_off(hung);
+        EXPECT_FALSE(world_.run_until(1s, [&] { return !would_fence(survivor); }));
+        world_.submit(member(survivor), io::ContinueAlone{});
+        EXPECT_TRUE(world_.run_until(5s, [&] { return member(survivor).holds_lease(); }));
+    }
+
     Node leader_ = 0;
     int succeeded_ = 0;
 };
+
+TEST_F(PairDisks, TheLeaderFencesAFollowerWhoseDiskHangsFor20Seconds) {
+    expect_fence_of_hung_disk(1 - leader_);
+}
+
+TEST_F(PairDisks, TheFollowerFencesALeaderWhoseDiskHangsFor20Seconds) {
+    expect_fence_of_hung_disk(leader_);
+}
 
 TEST_F(PairDisks, TheLeaderFencesAFollowerWhoseDiskStaysFull) {
     expect_fence_of_full_disk(1 - leader_);

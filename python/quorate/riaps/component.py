@@ -169,7 +169,7 @@ class Component(_Parent, GroupHandlers, metaclass=_Threaded):
     def leaveGroup(self, group: Group) -> bool:
         """Leaves `group` and returns True. No handler is called for it afterwards, unless a call is already underway.
 
-        Blocks until this member has left, which takes at most about 2 s. Leaving can be immediate, for example if the
+        Blocks until this member has left, which takes at most about 5 s. Leaving can be immediate, for example if the
         group has not formed yet or can no longer reach a quorum.
         """
         Coordinator(self).leaveGroup(group)

@@ -132,7 +132,8 @@ MemberOptions CoordinatorOptions::member() const {
             .mailbox_bytes = mailbox_bytes,
             .registry_needs_key = registry_needs_key,
             .tie_breaker = tie_breaker,
-            .application = application};
+            .application = application,
+            .leave_timeout = leave_timeout};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

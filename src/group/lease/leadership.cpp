@@ -59,7 +59,7 @@ void Leadership::update_raft() const {
     const bool goes = context_.life.is_leaving() && (!group_.leads() || group_.raft->handing_on());
     const std::uint8_t priority = program_ ? program_->priority : context_.options.member.priority;
     group_.raft->set_wish(goes ? 0 : priority, declines());
-    group_.raft->set_stopping(context_.life.is_leaving() && context_.options.spec.pair);
+    group_.raft->set_stopping(context_.life.is_leaving());
     group_.raft->keep_lease_until(program_ && program_->is_active ? base::never : kept_until_);
 }
 

@@ -410,7 +410,16 @@ void FrameHandler::take_raft(const wire::Header& from, const raft::Message& mess
             return peers_.set_start(from.sender, {from.run + 1});
         }
     }
+    const std::uint64_t reverts = group_.raft->reverts_noticed();
     group_.raft->receive(context_.time, from.sender, message);
+    if (group_.raft->reverts_noticed() != reverts) {
+        context_.log_warning("stepping down: " + parts_.sender.name_of(from.sender) +
+                             " holds entries that this member wrote but lacks, so this machine was "
+                             "reverted to a snapshot");
+        // The lost entries may use the same request numbers, and would complete these requests.
+        parts_.proposer.fail_all(
+            "this machine was reverted to a snapshot before the request's outcome was known");
+    }
     parts_.diagnostics.on_raft_step();
     // If a candidate claims that the leader is dead, probe the leader to verify the claim.
     const auto* request = std::get_if<raft::ElectionRequest>(&message);

@@ -208,6 +208,7 @@ void GroupLoop::Impl::settle() {
     if (finished()) return;
     if (const auto order = parts_.hand_over.take_due())
         parts_.sender.send_to(order->to, parts_.timekeeper.frame_for(*order));
+    parts_.lone_founding.on_turn();
     parts_.pair.on_turn(parts_.disk.is_full());
     notice_leader();
     if (inside_) {
@@ -216,6 +217,7 @@ void GroupLoop::Impl::settle() {
     }
     parts_.failure_detector.on_turn();
     if (context_.life.phase() == Phase::seeking) membership_.look_for_group();
+    parts_.successors.on_turn();
     if (context_.life.is_leaving()) membership_.continue_leaving();
     if (finished()) return;
     if (inside_) {

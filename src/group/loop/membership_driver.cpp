@@ -75,8 +75,9 @@ void MembershipDriver::continue_leaving() {
     commands_.go_on_with_requests();
     const Leaving::Step step = parts_.leaving.advance();
     if (step == Leaving::Step::done) return transitions_.finish();
-    if (step != Leaving::Step::drain_messages || !parts_.leaving.drain().is_slow()) return;
-    // Release any leader lease now, so that a slow receiver does not delay the next leader.
+    if (!parts_.leaving.is_slow(step)) return;
+    // Release any leader lease now, so that a slow receiver or successor does not delay the next
+    // leader.
     parts_.publisher.withdraw_lease();
     parts_.leadership.resign(parts_.leaving.next_deadline() - now());
 }

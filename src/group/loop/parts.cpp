@@ -2,6 +2,7 @@
 
 #include "group/status/waiting_for.h"
 #include "raft/quorum.h"
+#include "support/reserved_properties.h"
 
 namespace quorate::group {
 
@@ -54,7 +55,8 @@ Parts::Parts(LoopOptions options, io::Clock& clock, io::Transport& its_transport
               if (kept) client_proxy.kept(*kept);
           }),
       inspections(
-          context, group, sender, proposer, pair, diagnostics.elections(), poll_recorder, missing,
+          context, group, sender, proposer, lone_founding, diagnostics.elections(), poll_recorder,
+          missing,
           [this](Nanos deadline, std::function<void()> on_synced) {
               inside->syncs.ask_for_client(deadline, std::move(on_synced));
           },
@@ -68,8 +70,12 @@ void Parts::complete_status(GroupStatus& status) {
     status.keys_differ = key_comparison.differing();
     status.silent_peer = pair.silent_peer();
     status.waiting_for = waiting_for(context, group, peers, watch, joining, missing, status);
-    if (status.waiting_for.empty() && !context.life.is_leaving())
+    if (context.life.is_leaving()) {
+        status.waiting_for = context.life.has_stopped() ? "" : leaving.waiting_for();
+    } else if (status.waiting_for.empty()) {
         status.waiting_for = leadership.data().obstacle();
+    }
+    properties.show_uncommitted(support::fence_property, status.members);
 }
 
 void Parts::on_other_timing() {

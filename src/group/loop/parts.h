@@ -16,6 +16,7 @@
 #include "group/membership/auto_repair.h"
 #include "group/membership/founding.h"
 #include "group/membership/leaderless_group.h"
+#include "group/membership/lone_founding.h"
 #include "group/membership/pair.h"
 #include "group/membership/peer_discovery.h"
 #include "group/membership/properties.h"
@@ -98,6 +99,7 @@ struct Parts {
     Pair pair{context, group,
               peers,   failure_detector,
               watch,   [this](const consensus::Command& command) { proposer.propose(command); }};
+    LoneFounding lone_founding{context, group, peers, founding, pair};
     AutoRepair auto_repair{context};
 
     // ---- services for the component ----
@@ -107,10 +109,12 @@ struct Parts {
         discovery.hellos().challenge(sender.endpoint_of(id), nonce,
                                      HelloScheduler::Order::behind_messages);
     };
+    SuccessorWatch successors{context, group, peers, watch};
     Leaving leaving{context,
                     group,
                     peers,
                     watch,
+                    successors,
                     messages,
                     challenge_behind_messages,
                     [this](consensus::Leave leave) { proposer.propose(std::move(leave)); }};

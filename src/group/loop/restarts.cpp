@@ -26,9 +26,9 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 /// process, the group's sole voter, wins against the sender of `reply`.
 ///
 /// Both processes may run this comparison, and they must never both lose. Stale replies cannot
-/// cause that: a process's rank only rises (for example when it is admitted), so a stale reply
-/// favours its receiver. At worst, both processes win until a newer reply arrives.
-bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
+/// cause that: a running leader's rank only rises (when it is admitted, and as it leads), so a
+/// stale reply favours its receiver. At worst, both processes win until a newer reply arrives.
+bool outranks(const Context& context, raft::Index commit, Nanos led_for, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
     if (context.life.is_admitted() != theirs.admitted) return context.life.is_admitted();
@@ -36,6 +36,10 @@ bool outranks(const Context& context, raft::Index commit, const wire::Header& fr
     const base::Start own = context.start();
     if (descends_from({from.run, theirs.tokens}, own)) return true;
     if (descends_from(context.lineage, from.start())) return false;
+    // Prefer the process that has led for longer without a break. The starts only break ties.
+    const Nanos lead = led_for - reply.standing.seniority.value_or(wire::Seniority{}).led_for;
+    if (theirs.admitted && std::chrono::abs(lead) > context.timing().election_max)
+        return lead > Nanos{};
     if (!theirs.admitted && commit != theirs.commit) return commit > theirs.commit;
     return std::tie(own.run, own.token) > std::tie(from.run, from.token);
 }
@@ -213,7 +217,7 @@ void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
         parts_.discovery.asked_at(*reply) == base::long_ago)
         return;
     Raft& raft = *group_.raft;
-    if (outranks(context_, raft.commit_index(), from, *reply)) return;
+    if (outranks(context_, raft.commit_index(), inside_->ages.led_for(), from, *reply)) return;
     const wire::Provenance& theirs = reply->provenance;
     const std::string problem =
         "a copy of this data directory is in use at " + reply->self.endpoint;

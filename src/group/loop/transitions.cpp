@@ -333,7 +333,12 @@ void Transitions::finish() {
                              "this member left the group before the question was answered");
     commands_.fail_early_requests(
         ErrorCode::left, "this member left the group before the request was sent to a leader");
-    if (parts_.leaving.request() != 0) context_.done(parts_.leaving.request());
+    if (const auto abandoned = parts_.leaving.find_abandoned_hand_over()) {
+        context_.log_warning(abandoned->message);
+        context_.failed(parts_.leaving.request(), *abandoned);
+    } else if (parts_.leaving.request() != 0) {
+        context_.done(parts_.leaving.request());
+    }
     context_.log_info("this member has stopped");
     if (inside_) {
         inside_->syncs.fail_all(ErrorCode::left,
@@ -363,27 +368,36 @@ void Transitions::send_farewell() {
         return parts_.leaderless.send_farewell(
             [this](MemberId id) { return farewell_to(id, false); });
     }
-    if (!inside_ || parts_.leadership.is_kept() || context_.life.is_copy()) return;
+    if (parts_.leadership.is_kept() || context_.life.is_copy()) return;
+    if (!inside_) {
+        // A stopping voter may be waiting for this learner, and would take its exit for a failure.
+        if (!context_.life.is_leaving() || !parts_.joining.has_asked()) return;
+        for (const auto& [id, peer] : peers_.all()) {
+            if (peer.standing.incarnation && !peer.is_dead())
+                parts_.sender.send_to(id, farewell_to(id, true));
+        }
+        return;
+    }
     const raft::Configuration& configuration = group_.raft->configuration();
     // If this member's Leave is committed, all members learn of it from the log. Then only the
-    // voters need a Farewell, which lets them hold the next election without delay.
-    const bool leave_committed = !group_.has(context_.self);
+    // voters need a Farewell, which lets them hold the next election without delay. After a sole
+    // voter, there is no election, and the learners must not wait for one.
+    const bool only_voters = !group_.has(context_.self) && configuration.voters.size() > 1;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
-        if (leave_committed && (!configuration.is_voter(member.id) ||
-                                (configuration.is_large() && !parts_.links.monitors(member.id))))
+        if (only_voters && (!configuration.is_voter(member.id) ||
+                            (configuration.is_large() && !parts_.links.monitors(member.id))))
             continue;
         parts_.sender.send(member.id, parts_.sender.endpoint_of(member.id),
                            farewell_to(member.id, context_.life.is_leaving()));
     }
-    for (const MemberId& id : configuration.distinct_voters()) {
-        // Also notify evicted voters, unless they have been silent: flushing a link to a silent
-        // voter would only delay the shutdown.
-        const Peer* peer = peers_.find(id);
-        const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
-        if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
+    // An evicted voter still votes, and a member that is leaving may not have learned that its
+    // Leave is committed. Skip those that are silent: flushing their links would only delay the
+    // shutdown.
+    for (const auto& [id, peer] : peers_.all()) {
+        const bool heard = peer.raft_heard_at + context_.timing().peer_timeout > now();
+        if (id != context_.self && !group_.has(id) && !peer.is_dead() && heard)
             parts_.sender.send_to(id, farewell_to(id, context_.life.is_leaving()));
-        }
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "consensus/seats.h"
 #include "group/membership/discovery_rules.h"
+#include "group/membership/pair.h"
 #include "group/reconfiguration/retiming_tracker.h"
 
 namespace quorate::group {
@@ -287,9 +288,10 @@ void Admission::keep_seats() {
     view.caught_up = [&](MemberId id) {
         // A sole voter's lease would lapse if it needed the promise of a member that makes none.
         if (context_.options.spec.pair &&
-            (raft.is_stopping(id) || !raft.may_take_over(context_.time, id)))
+            (!raft.may_take_over(context_.time, id) ||
+             !may_take_second_vote(context_, group_, *group_.find(id))))
             return false;
-        return raft.caught_up(context_.time, id) && !peers_.is_dead(id);
+        return !raft.is_stopping(id) && raft.caught_up(context_.time, id) && !peers_.is_dead(id);
     };
     view.seats = configuration.seats;
     view.dead = [&](MemberId id) { return peers_.is_dead(id); };

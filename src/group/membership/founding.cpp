@@ -185,9 +185,18 @@ void Founding::begin_if_possible() {
     ready_at += turn * 2 * context_.timing().election_max;
     if (context_.now() >= ready_at) {
         propose(visible);
+        on_turn();
     } else {
         context_.wake_at(ready_at);
     }
+}
+
+bool Founding::found_alone() {
+    if (own_ || context_.time.raw < std::max(hold_off_.withhold_until(), hold_off_.until()))
+        return false;
+    propose({});
+    found(choose_roster(false), false);
+    return true;
 }
 
 void Founding::propose(const std::vector<MemberId>& invited) {
@@ -214,7 +223,6 @@ void Founding::propose(const std::vector<MemberId>& invited) {
                       LogModule::discovery);
     for (const MemberId& id : invited) sender_.send_to(id, body);
     own_ = std::move(own);
-    on_turn();
 }
 
 bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& proposal) {

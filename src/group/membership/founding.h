@@ -42,6 +42,9 @@ public:
     /// Completes the pending proposal if enough members have accepted. Abandons it if it has timed
     /// out, or if all have replied and too few accepted. Requires is_under_way().
     void on_turn();
+    /// Founds an incarnation whose only member is this one. Returns false, and does nothing, while
+    /// this member is bound by a promise or its startup wait.
+    bool found_alone();
     bool is_under_way() const { return own_.has_value(); }
     void abandon(const std::string& why);
     /// Restarts the delay before this member proposes a founding. The new delay begins when this

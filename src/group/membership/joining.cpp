@@ -84,6 +84,7 @@ void Joining::take_another_id() {
 void Joining::ask(IncarnationId incarnation, const std::string& endpoint) {
     target_ = Target{incarnation, endpoint, context_.random.next(), context_.now(), context_.now()};
     target_->began_at = context_.now();
+    has_asked_ = true;
 }
 
 /// Requests to rejoin the current incarnation under the same id.

@@ -77,6 +77,8 @@ public:
     /// call picked a new incarnation.
     bool on_turn();
     bool is_under_way() const { return target_.has_value(); }
+    /// Returns whether a leader may have admitted this member, even if stop() was called since.
+    bool has_asked() const { return has_asked_; }
     bool asks(IncarnationId incarnation) const {
         return target_ && target_->incarnation == incarnation;
     }
@@ -144,6 +146,7 @@ private:
     ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Target> target_;
+    bool has_asked_ = false;
     /// The group size to put in JoinRequests, as reported by the group. 0 if it is unknown or
     /// it adopts no size; this member's own size is then used.
     std::uint32_t wanted_size_ = 0;

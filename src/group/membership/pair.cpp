@@ -4,10 +4,18 @@
 #include <utility>
 
 #include "consensus/epochs.h"
+#include "support/reserved_properties.h"
 
 namespace quorate::group {
 
 namespace {
+
+/// A member reports its disk as stalled after 5 s, so the disk has hung for 20 s after this time.
+constexpr Nanos tolerated_stall = std::chrono::seconds(15);
+
+bool has_program(const std::vector<Property>& properties) {
+    return std::ranges::count(properties, support::program_property, &Property::name) > 0;
+}
 
 /// Returns 0 for one member of a pair, and 1 for the other.
 unsigned side_of(MemberId self, MemberId other) {
@@ -22,6 +30,14 @@ std::uint64_t next_epoch_of(unsigned side, std::uint64_t highest) {
 }
 
 }  // namespace
+
+bool may_take_second_vote(const Context& context, const GroupState& group,
+                          const MemberRecord& member) {
+    // A component publishes its program through `readiness`, and `quorate run` as a property.
+    const RetainedSettings& own = *context.options.retained;
+    const bool is_under_run = group.leads() && !own.readiness && has_program(own.properties);
+    return !is_under_run || has_program(member.properties);
+}
 
 bool Pair::is_sole_voter() const {
     if (!context_.options.spec.pair || !group_.raft) return false;
@@ -84,7 +100,8 @@ std::optional<Error> Pair::find_refusal() const {
                              "started. Start the other member") +
                      (context_.run > 0 ? ". Only if that member's data is permanently lost, see "
                                          "`quorate recover --help`"
-                                       : "")};
+                                       : ". Only if its machine is off, restart this member and "
+                                         "run `quorate continue-alone`, which discards the state")};
 }
 
 void Pair::continue_alone(Completion done) {
@@ -100,6 +117,7 @@ void Pair::on_turn(bool is_disk_full) {
     const raft::Index index = group_.raft->configuration_index();
     if (std::exchange(configuration_index_, index) != index || configured_at_ == base::never)
         configured_at_ = context_.now();
+    watch_other_disk();
     update_silent_peer(is_disk_full);
     if (is_sole_voter()) return poll_other_member();
     replaced_endpoint_.clear();
@@ -130,13 +148,25 @@ bool Pair::is_mute(const Peer& peer) const {
            since + timing.peer_timeout + 2 * timing.election_max <= context_.now();
 }
 
+/// Raft reports the other member's disk only while there is a leader. The last report holds
+/// meanwhile, so that the fence that ends the leadership does not interrupt silent_peer().
+void Pair::watch_other_disk() {
+    const MemberId other = other_voter();
+    const base::Start start = peers_.start_of(other);
+    if (std::exchange(stalled_start_, start) != start) stalled_at_ = base::never;
+    if (!group_.raft->hears_leader(context_.time)) return;
+    stalled_at_ =
+        group_.raft->is_disk_stalled(other) ? std::min(stalled_at_, context_.now()) : base::never;
+}
+
 void Pair::update_silent_peer(bool is_disk_full) {
     const Peer* peer = context_.life.is_leaving() ? nullptr : peers_.find(other_voter());
-    // A member with a full disk would gain nothing by a fence.
-    const bool is_silent =
-        peer != nullptr && !is_disk_full &&
-        (silent_since() + context_.timing().election_max <= context_.now() || is_mute(*peer)) &&
-        holds_every_write();
+    // A member that cannot write would gain nothing by a fence.
+    const bool is_silent = peer != nullptr && !is_disk_full &&
+                           !group_.raft->is_disk_stalled(context_.self) &&
+                           (silent_since() + context_.timing().election_max <= context_.now() ||
+                            is_mute(*peer) || stalled_at_ <= context_.now() - tolerated_stall) &&
+                           holds_every_write();
     const std::string_view name = is_silent ? peer->intro.name : std::string_view();
     if (name == silent_peer_) return;
     silent_peer_ = name;
@@ -193,7 +223,7 @@ void Pair::finish(const std::optional<Error>& error) {
 
 void Pair::left() {
     silent_peer_.clear();
-    configured_at_ = base::never;
+    configured_at_ = stalled_at_ = base::never;
     ignored_at_ = base::long_ago;
     if (!pending_) return;
     finish(Error{context_.life.is_leaving() ? ErrorCode::left : ErrorCode::lost,

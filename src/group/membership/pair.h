@@ -17,6 +17,11 @@
 
 namespace quorate::group {
 
+/// Returns whether the sole voter of a pair may give `member` the second vote. Under `quorate run`,
+/// that member must have a program too: the plant would stop with any other, such as a laptop's.
+bool may_take_second_vote(const Context& context, const GroupState& group,
+                          const MemberRecord& member);
+
 class Pair {
 public:
     using Propose = std::function<void(const consensus::Command&)>;
@@ -81,6 +86,7 @@ private:
     Nanos silent_since() const;
     std::optional<Error> find_refusal() const;
     bool is_mute(const Peer& peer) const;
+    void watch_other_disk();
     void update_silent_peer(bool is_disk_full);
     void poll_other_member();
     void advance(Pending& pending);
@@ -103,6 +109,9 @@ private:
     /// The endpoint of the voter that continue_alone() removed, until the pair has two voters
     /// again. It gets periodic Hellos, because that member may have continued too.
     std::string replaced_endpoint_;
+    /// When the other voter's process with the start `stalled_start_` reported a stalled disk.
+    Nanos stalled_at_ = base::never;
+    base::Start stalled_start_;
     std::string silent_peer_;
     MemberId reported_rival_;  ///< The last rival for which Split was posted.
 };

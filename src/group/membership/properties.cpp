@@ -43,6 +43,20 @@ void Properties::on_heartbeat() {
     for (const MemberRecord& member : group_.members_met) send_own_to(member.id);
 }
 
+void Properties::show_uncommitted(std::string_view name, std::vector<MemberInfo>& members) const {
+    const auto latest = std::ranges::find(own_, name, &Property::name);
+    if (latest == own_.end()) return;
+    const auto self = std::ranges::find(members, context_.self, &MemberInfo::id);
+    if (self == members.end()) return;
+    std::vector<Property>& shown = self->properties;
+    const auto at = std::ranges::lower_bound(shown, latest->name, {}, &Property::name);
+    if (at != shown.end() && at->name == name) {
+        at->value = latest->value;
+    } else if (shown.size() < consensus::max_properties) {
+        shown.insert(at, *latest);
+    }
+}
+
 void Properties::send_own_to(MemberId id) {
     if (id == context_.self || !has_any_) return;
     sender_.send_to(id, wire::Properties{own_});

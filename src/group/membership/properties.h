@@ -33,6 +33,9 @@ public:
     /// consensus::max_properties.
     bool assign(const Property& wanted);
     void on_heartbeat();
+    /// Writes this member's latest value of the property `name` into its entry in `members`, for a
+    /// property that matters most while nothing can commit. Does nothing if it is not set.
+    void show_uncommitted(std::string_view name, std::vector<MemberInfo>& members) const;
     void met(MemberId id) { send_own_to(id); }
 
 private:

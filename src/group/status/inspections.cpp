@@ -354,7 +354,7 @@ void Inspections::continue_alone(const wire::Header& from, const wire::Inspect& 
         context_.audit.record(origin, error ? "did not continue alone" : "continued alone");
         changed(nonce, RequestDone{0, std::move(error), 0, {}});
     };
-    pair_.continue_alone(respond);
+    lone_founding_.continue_alone(respond);
 }
 
 void Inspections::change(const wire::Header& from, const wire::Inspect& question,

@@ -15,7 +15,7 @@
 #include "base/send_window.h"
 #include "group/core/frame_sender.h"
 #include "group/log/proposer.h"
-#include "group/membership/pair.h"
+#include "group/membership/lone_founding.h"
 #include "group/status/election_recorder.h"
 #include "group/status/missing_members.h"
 #include "group/voting/recent_polls.h"
@@ -28,13 +28,14 @@ public:
     using Sync = std::function<void(Nanos deadline, std::function<void()> on_synced)>;
 
     Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
-                Pair& pair, const ElectionRecorder& elections, const RecentPolls& polls,
-                const MissingMembers& missing, Sync sync, std::function<GroupStatus()> status)
+                LoneFounding& lone_founding, const ElectionRecorder& elections,
+                const RecentPolls& polls, const MissingMembers& missing, Sync sync,
+                std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
           sender_(sender),
           proposer_(proposer),
-          pair_(pair),
+          lone_founding_(lone_founding),
           elections_(elections),
           polls_(polls),
           missing_(missing),
@@ -106,7 +107,7 @@ private:
     const GroupState& group_;
     FrameSender& sender_;
     Proposer& proposer_;
-    Pair& pair_;
+    LoneFounding& lone_founding_;
     const ElectionRecorder& elections_;
     const RecentPolls& polls_;
     const MissingMembers& missing_;

@@ -106,7 +106,7 @@ bool SeatWatch::answers(MemberId id, bool judges) const {
     // or forged. The voter must also have acknowledged an entry: otherwise it may have no state
     // yet, and so could not vote.
     const Raft& raft = *group_.raft;
-    return raft.match_index(id) > 0 &&
+    return raft.match_index(id) > 0 && !raft.lacks_acknowledged(id) &&
            raft.heard_promptly_at(id) + context_.timing().election_max > context_.now();
 }
 

@@ -49,7 +49,6 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.disk_stalled = disk_.is_stalled();
     status.join_problem = context_.join_problem;
     status.pair = context_.options.spec.pair;
-    complete_(status);
     status.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
     status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();
@@ -64,8 +63,10 @@ void StatusPublisher::write(GroupStatus& status) const {
         member->alive = watch_.is_alive(record.id);
         member->properties = record.properties;
         member->endpoint = record.endpoint;
+        member->disk_stalled = raft && raft->is_disk_stalled(record.id);
         ++member;
     }
+    complete_(status);
 }
 
 void StatusPublisher::withdraw_lease(Nanos until) {

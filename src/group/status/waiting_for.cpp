@@ -22,6 +22,11 @@ std::string waiting_outside(const Context& context, const Peers& peers, const Jo
     const GroupSpec& spec = context.options.spec;
     const std::size_t present = visible_outsiders(context, peers).size() + 1;
     if (present >= spec.founders()) return "for the members that are present to found the group";
+    if (spec.pair && !spec.durable && conflict.empty()) {
+        return "for more members: start the other member of the pair, or check the seeds and the "
+               "beacon. Only if its machine is off, run `quorate continue-alone` on this one, "
+               "which starts with an empty state";
+    }
     return "for more members: founding the group needs " + std::to_string(spec.founders()) +
            ", and this member sees " + std::to_string(present) + ". " +
            (conflict.empty() ? "Start the others, or check the seeds and the beacon" : conflict);

@@ -90,6 +90,7 @@ public:
     Result<> open(LoopOptions options, Shared& shared) {
         name_ = options.group;
         scheduling_ = options.member.real_time.group;
+        leave_timeout_ = std::min(options.member.leave_timeout, base::never / 4);
         if (auto checked = check_real_time(options.member.real_time); !checked) return checked;
         auto key_watch = shared.key_watch.get(options.member.security);
         if (!key_watch) return key_watch.error();
@@ -161,8 +162,9 @@ public:
             tell_last_action();
         } catch (const std::bad_alloc&) {
             // In the middle of a turn nothing else would be sound.
-            base::check_failed(__FILE__, __LINE__, "the group's worker ran out of memory",
-                               io::how_to_get_memory);
+            base::out_of_memory(
+                "the group's worker ran out of memory: raise RLIMIT_AS (ulimit -v), RLIMIT_MEMLOCK "
+                "(ulimit -l) if memory is locked, or the cgroup's memory.max");
         } catch (const std::exception& exception) {
             base::check_failed(__FILE__, __LINE__, "uncaught exception in the group's worker",
                                exception.what());
@@ -201,7 +203,7 @@ private:
         }
         if (leave_by_ == base::never && asks_to_leave(inputs_.commands)) {
             // Later than the loop's own bound, which is the one that should take effect.
-            leave_by_ = read_monotonic() + leave_bound + flush_bound;
+            leave_by_ = read_monotonic() + leave_timeout_ + flush_bound;
         }
         loop_->turn(inputs_);
         if (const std::uint64_t ticket = loop_->take_synced_ticket()) disk_->confirm(ticket);
@@ -247,6 +249,7 @@ private:
     io::Inputs inputs_;
     WriteDelay write_delay_;
     std::optional<RealTimeThrottle> throttle_;  ///< of one with priority over every ordinary thread
+    base::Nanos leave_timeout_{};
     base::Nanos leave_by_ = base::never;
 };
 

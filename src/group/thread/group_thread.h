@@ -9,7 +9,7 @@
 //
 // start() binds on the caller's thread, so that an address that can't be had is known at once; from
 // then on sockets and loop belong to the worker. It ends by itself after a LeaveGroup command or a
-// refusal: within leave_bound, and with Left as its last event, when its address is free again.
+// refusal: within leave_timeout, and with Left as its last event, when its address is free again.
 // What it said last is on its way then.
 #pragma once
 
@@ -87,8 +87,6 @@ public:
 
     InprocMailbox& mailbox() override { return mailbox_; }
 
-    /// The worker gives up on leaving by the rules after this, whatever happens.
-    static constexpr std::chrono::milliseconds leave_bound{2000};
     /// How long frames that wait for a link may hold up the end.
     static constexpr std::chrono::milliseconds flush_bound{200};
 

@@ -10,6 +10,7 @@
 
 #include "consensus/state_machine.h"
 #include "quorate/events.h"
+#include "raft/types.h"
 #include "testing/sim/names.h"
 
 namespace quorate::sim {

@@ -103,6 +103,11 @@ void PairFaults::turned(const Process& process) {
 void PairFaults::fence(const Process& process) {
     const Nanos election_max = world_.profile().spec.timing.election_max;
     world_.trace(process.label() + " fences the other machine");
+    if (random_.one_in(4)) {
+        // The device refuses, and turned() tries again if the peer is still silent.
+        return world_.scheduler().after(draw_extreme(random_, 1ms, 4 * election_max),
+                                        [this, life = process.life] { fencing_.erase(life); });
+    }
     // The fence device acts even if its caller has died meanwhile.
     const auto cut_power = [this, life = process.life, other = 1 - process.node, election_max] {
         if (calm_) return;
@@ -116,7 +121,7 @@ void PairFaults::fence(const Process& process) {
             lift_fence_once_handled(life, other);
         });
     };
-    world_.scheduler().after(draw_extreme(random_, 1ms, election_max), cut_power);
+    world_.scheduler().after(draw_extreme(random_, 1ms, 4 * election_max), cut_power);
 }
 
 void PairFaults::lift_fence_once_handled(Life caller, Node fenced) {

@@ -23,6 +23,7 @@
 #include "tests/sim/world/renumbering.h"
 #include "tests/sim/world/replication.h"
 #include "tests/sim/world/settling.h"
+#include "tests/sim/world/stop_watch.h"
 #include "tests/sim/world/tcp_comparison.h"
 #include "tests/sim/world/time_services.h"
 #include "tests/sim/world/workload.h"
@@ -79,6 +80,7 @@ public:
             replication_.turned(process);
             pair_faults_.turned(process);
             busy_.turned(process);
+            stops_.turned(process);
         };
         world_.on_exit = [this](Node node) { faults_.exited(node); };
     }
@@ -175,6 +177,7 @@ private:
     BusyComponents busy_{world_, seed_};
     TimeServices time_services_{world_, seed_};
     std::optional<LinkModel> links_;
+    StopWatch stops_;
     std::optional<std::string> tcp_shortfall_;
 };
 

@@ -1,4 +1,4 @@
-// A member finishes leaving once its Leave command is applied, or after 2 s at the latest.
+// A member finishes leaving once its Leave command is applied, or when its waits have ended.
 #include "group/loop/leaving.h"
 
 #include <gtest/gtest.h>
@@ -16,10 +16,12 @@ struct Leaver : AmongOthers {
 
     std::vector<consensus::Command> proposed;
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+    SuccessorWatch successors{context, known, peers, watch};
     Leaving leaving{context,
                     known,
                     peers,
                     watch,
+                    successors,
                     messages,
                     [](MemberId, std::uint64_t) {},
                     [this](const consensus::Command& command) { proposed.push_back(command); }};
@@ -44,18 +46,22 @@ TEST(Leaving, ProposesALeaveAndWaitsUntilItIsApplied) {
     EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
 }
 
-TEST(Leaving, TheOnlyVoterWaitsTwoSecondsAtMostForALearnerToTakeItsSeat) {
+TEST(Leaving, TheOnlyVoterAbandonsALearnerThatAcknowledgesNothingForTwoSeconds) {
     Leaver here;
     here.enter(1, 2);
     here.leaving.begin(7, false);
     EXPECT_EQ(here.leaving.advance(), Leaving::Step::commit_leave);
     ASSERT_EQ(here.proposed.size(), 1u);
     here.known.machine->apply(1, consensus::encode(here.proposed[0]));
-    EXPECT_EQ(here.leaving.advance(), Leaving::Step::seat_learner);
-    here.pass(1999ms);
-    EXPECT_EQ(here.leaving.advance(), Leaving::Step::seat_learner);
-    here.pass(1ms);
-    EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
+    const auto advance_after = [&](Nanos time) {
+        here.pass(time);
+        here.successors.on_turn();
+        return here.leaving.advance();
+    };
+    EXPECT_EQ(advance_after(0ms), Leaving::Step::seat_successor);
+    EXPECT_EQ(advance_after(1999ms), Leaving::Step::seat_successor);
+    EXPECT_EQ(advance_after(1ms), Leaving::Step::done);
+    EXPECT_TRUE(here.leaving.find_abandoned_hand_over());
 }
 
 TEST(Leaving, TakesTwoSecondsAtMost) {

@@ -32,8 +32,10 @@ struct Linked : AmongOthers {
     Proposer proposer{context, known, watch};
     RecentPolls polls{context, known};
     Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
+    Founding founding{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
+    LoneFounding lone_founding{context, known, peers, founding, pair};
     MissingMembers missing{context, known, peers, watch};
-    Inspections inspections{context,   known, post,    proposer, pair,
+    Inspections inspections{context,   known, post,    proposer, lone_founding,
                             elections, polls, missing, {},       [] { return GroupStatus(); }};
     Links links{context,  known,   peers,      post, transport, introductions.hellos(),
                 messages, joining, inspections};

@@ -45,13 +45,15 @@ struct Asked : AmongOthers {
     Proposer proposer{context, known, watch};
     RecentPolls recorder{context, known};
     Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
+    Founding founding{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
+    LoneFounding lone_founding{context, known, peers, founding, pair};
     MissingMembers missing{context, known, peers, watch};
     std::vector<std::function<void()>> syncs;
     Inspections::Sync sync = [this](Nanos, std::function<void()> on_synced) {
         syncs.push_back(std::move(on_synced));
     };
     Inspections inspections{
-        context, known, post, proposer, pair, elections, recorder, missing, sync, [] {
+        context, known, post, proposer, lone_founding, elections, recorder, missing, sync, [] {
             GroupStatus status;
             status.term = 7;
             return status;
