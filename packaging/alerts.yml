@@ -72,6 +72,16 @@ groups:
         annotations:
           summary: "The program or the health check of {{ $labels.group }} fails on {{ $labels.instance }}."
 
+      - alert: QuorateFenceFailed
+        expr: |
+          max without (exported_group) (label_replace(
+            increase(quorate_fence_failures_total[10m]) > 0,
+            "group", "$1", "exported_group", "(.+)"))
+        labels:
+          severity: critical
+        annotations:
+          summary: "The fence of {{ $labels.group }} has failed on {{ $labels.instance }}."
+
       # Maintenance often includes a reboot. The look-back keeps that from restarting the four hours.
       - alert: QuorateMaintenanceLeftOn
         expr: |

@@ -21,6 +21,16 @@ namespace po = boost::program_options;
 
 namespace {
 
+/// Quotes the start of a line, but no more than its first word if that begins a fence command.
+std::string quoted_without_fence(const std::string& text) {
+    return quoted(text.starts_with("fence") ? text.substr(0, text.find_first_of(" \t")) : text);
+}
+
+/// Names a value in an error message. Omits that of `fence`, which may hold a password.
+std::string value_of(const std::string& option, const std::string& value) {
+    return "the value " + (option == "fence" ? "" : quoted(value) + ' ') + "of --" + option;
+}
+
 constexpr std::size_t most_bytes = 1 << 20;
 
 using support::trimmed;
@@ -86,7 +96,7 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
     if (line.front() == '[') return begin_section(number, line);
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) {
-        refuse(number, "invalid line " + quoted(line) + ": expected name = value");
+        refuse(number, "invalid line " + quoted_without_fence(line) + ": expected name = value");
     }
     Line read{number, section_, read_name(number, trimmed(line.substr(0, equals))),
               trimmed(line.substr(equals + 1))};
@@ -171,7 +181,7 @@ std::string ConfigFile::read_name(std::size_t number, const std::string& written
                            " is allowed only on the command line, not in a configuration file");
     }
     if (std::find(names_.begin(), names_.end(), name) != names_.end()) return name;
-    refuse(number, "unknown option " + quoted(written) + did_you_mean(name, names_));
+    refuse(number, "unknown option " + quoted_without_fence(written) + did_you_mean(name, names_));
 }
 
 std::string ConfigFile::read_value(const Line& line) const {
@@ -180,7 +190,7 @@ std::string ConfigFile::read_value(const Line& line) const {
     const std::string value = is_bare ? line.value : read_quoted(line);
     const auto refuse_value = [&](const std::string& why) {
         refuse(line.number, (kind == ValueKind::path ? warn_of_existing_data(value) : "") +
-                                "the value " + quoted(value) + " of --" + line.name + ' ' + why);
+                                value_of(line.name, value) + ' ' + why);
     };
     if (line.name == "name") check_name(line, value);
     if (is_bare) check_signs(line, value);
@@ -221,7 +231,7 @@ std::string ConfigFile::read_quoted(const Line& line) const {
     const std::string rest = end == std::string::npos ? "" : trimmed(value.substr(end + 1));
     if (end == std::string::npos || (!rest.empty() && !is_comment(rest))) {
         refuse(line.number,
-               "invalid quoting in the value " + quoted(value) + " of --" + line.name +
+               "invalid quoting in " + value_of(line.name, value) +
                    ": expected a matching closing quote, followed by nothing but a comment; to "
                    "keep these quotes, enclose the whole value in the other kind");
     }
@@ -238,7 +248,7 @@ void ConfigFile::check_name(const Line& line, const std::string& value) const {
 
 void ConfigFile::check_signs(const Line& line, const std::string& value) const {
     if (holds_lookalike(value)) {
-        refuse(line.number, "the value " + quoted(value) + " of --" + line.name +
+        refuse(line.number, value_of(line.name, value) +
                                 " contains typographic quotes or invisible spaces: "
                                 "retype it with plain ones");
     }

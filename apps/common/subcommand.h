@@ -32,7 +32,8 @@ inline constexpr ExitStatus exit_statuses[] = {
     {exit_ok, "success; for a member: it left its group or was stopped"},
     {exit_not_seen,
      "a demo step, a doctor check or a registry request failed, a registry copy is incomplete, "
-     "or a switchover, maintenance or continue-alone order was refused"},
+     "a switchover, maintenance or continue-alone order was refused, or a stop abandoned its "
+     "hand-over"},
     {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
      "cannot listen on an address, or the queried member or server was not found or did not "

@@ -27,6 +27,8 @@ struct BackupOptions {
     std::string directory;
     std::string file;
     std::string group;
+    std::uint32_t size = 0;  ///< 0 if not given
+    bool pair = false;
     bool json = false;
 };
 
@@ -51,6 +53,14 @@ int with_backup_options(const char* command, Manual (*manual)(), const std::stri
             options.directory = required_text(values, "data-dir", "the path of the data directory");
             options.file = required_text(values, file_option, "the path of the backup file");
             if (values.has("group")) options.group = values.text("group");
+            options.pair = map.count("pair") > 0 && map["pair"].as<bool>();
+            if (values.has("size")) {
+                options.size =
+                    static_cast<std::uint32_t>(number_in(values, "size", 1, GroupSpec::max_size));
+            }
+            if (options.pair && options.size != 0 && options.size != 2)
+                refuse("size", "must be 2 with --pair");
+            if (options.pair) options.size = 2;
             options.json = map["json"].as<bool>();
             return options;
         });
@@ -116,19 +126,23 @@ int run_backup(const BackupOptions& options) {
 }
 
 int run_restore(const BackupOptions& options) {
-    const auto backup = restore_data(options.file, options.directory, options.group);
+    const auto backup =
+        restore_data(options.file, options.directory, options.group, options.size, options.pair);
     if (!backup) return end_with("restore", backup.error());
     if (backup->may_lag) complain("restore", std::string("warning: ") + lag_warning);
     if (options.json) {
-        std::cout << json_line(backup_as_json(*backup));
+        Json line = backup_as_json(*backup);
+        if (options.size != 0) line.update({{"size", options.size}, {"pair", options.pair}});
+        std::cout << json_line(line);
         return exit_ok;
     }
     const std::string& group = options.group.empty() ? backup->group : options.group;
     std::cout
         << "Restored the backup of " << time_of_backup(*backup) << ", up to entry "
         << backup->last_index << ", into " << support::escaped(options.directory) << ".\n"
-        << "Start one member there, with --group " << group << " --size " << backup->size
-        << (backup->size == 2 ? " (and --pair, if the group was a pair)" : "")
+        << "Start one member there, with --group " << group << " --size "
+        << (options.size != 0 ? options.size : backup->size) << (options.pair ? " --pair" : "")
+        << (options.size == 0 && backup->size == 2 ? " (and --pair, if the group was a pair)" : "")
         << ". It leads alone until others join.\n"
         << "The backup lacks later maintenance orders: check that the member's program may run.\n"
         << (group == backup->group
@@ -179,9 +193,12 @@ Manual restore_manual() {
                           "the data directory to create (required)");
     options.add_options()("group", po::value<std::string>(),
                           "another name for the restored group, as TYPE.INSTANCE");
+    options.add_options()("size", po::value<std::string>(),
+                          "another size for the restored group; without --pair, it ends a pair");
+    options.add_options()("pair", po::bool_switch(), "restore the group as a pair");
     options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
     return {
-        .usage = {"restore --input FILE --data-dir DIR [--group TYPE.INSTANCE] [--json]"},
+        .usage = {"restore --input FILE --data-dir DIR [OPTION...]"},
         .about =
             "Creates a data directory from a file of `quorate backup`. Its member starts a new\n"
             "group, as after `quorate recover`, and the other members join it without data.\n"

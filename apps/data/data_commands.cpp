@@ -145,6 +145,12 @@ void print_recovery_effects(const KeptData& kept) {
               << "- Any entry that only the other members have will be lost.\n"
                  "- If the other members still have a leader, do not recover: to reset only this\n"
                  "  member, use `quorate repair` instead. Otherwise stop all of them first.\n";
+    if (kept.may_lag) {
+        std::cout
+            << "- This member had left the group or was still catching up, so any write that\n"
+               "  the group acknowledged after entry "
+            << kept.last_index << " is missing. Prefer a voter's directory.\n";
+    }
     if (kept.damage) {
         std::cout << "- This directory is damaged, so only its readable data is used: "
                   << support::escaped(kept.damage->message) << ".\n";

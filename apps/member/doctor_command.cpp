@@ -11,6 +11,7 @@
 #include "apps/member/cpu_quota.h"
 #include "apps/member/member_options.h"
 #include "apps/query/query_output.h"
+#include "apps/run/fence_command.h"
 #include "apps/run/guard_checks.h"
 #include "apps/run/run_options.h"
 #include "apps/serve/zoo_config.h"
@@ -63,10 +64,9 @@ private:
     std::vector<std::pair<MemberOptions, std::vector<Finding>>> done_;
 };
 
-/// Returns the error that `quorate run` would report for a standby's configuration file, or
-/// nullopt.
-std::optional<std::string> find_problem_for_run(Arguments arguments,
-                                                const DoctorCommandOptions& options) {
+/// Returns how `quorate run` would read a standby's configuration file, or nullopt for any other.
+std::optional<std::variant<RunCommandOptions, HelpWanted, BadUsage>> read_for_run(
+    Arguments arguments, const DoctorCommandOptions& options) {
     if (!options.is_of_standby || options.groups.size() > 1 || options.groups.front().group.empty())
         return std::nullopt;
     const auto expect = std::find_if(arguments.begin(), arguments.end(),
@@ -74,9 +74,16 @@ std::optional<std::string> find_problem_for_run(Arguments arguments,
     if (expect != arguments.end())
         arguments.erase(expect, expect + (*expect == "--expect" ? 2 : 1));
     arguments.insert(arguments.end(), {"--", "true"});
-    const auto parsed = parse_run_options(arguments);
-    const auto* bad = std::get_if<BadUsage>(&parsed);
-    return bad != nullptr ? std::optional(bad->sentence) : std::nullopt;
+    return parse_run_options(arguments);
+}
+
+Finding examine_fence(const ProgramPlan& plan) {
+    const std::string problem = check_fence(plan);
+    if (!problem.empty()) {
+        return {"fence", Verdict::warning, problem, "The pair would stay down after a failure.",
+                "Correct the option, and test it by pulling the cable."};
+    }
+    return {"fence", Verdict::ok, "the command is valid, but was not run", "", ""};
 }
 
 /// Returns whether `file` has a basic setting of a zoo.cfg, and no section or option of a member.
@@ -125,10 +132,12 @@ std::optional<int> examine_zoo_config(const Arguments& arguments) {
 }
 
 int examine_all(const Arguments& arguments, const DoctorCommandOptions& options) {
-    if (const auto problem = find_problem_for_run(arguments, options)) {
-        complain("doctor", *problem);
+    const auto for_run = read_for_run(arguments, options);
+    if (const auto* bad = for_run ? std::get_if<BadUsage>(&*for_run) : nullptr) {
+        complain("doctor", bad->sentence);
         return exit_usage;
     }
+    const auto* standby = for_run ? std::get_if<RunCommandOptions>(&*for_run) : nullptr;
     bool well = true;
     Examinations examinations;
     const bool several = options.groups.size() > 1;
@@ -141,6 +150,8 @@ int examine_all(const Arguments& arguments, const DoctorCommandOptions& options)
             findings.push_back(std::move(finding));
         }
         findings.push_back(examine_cpu_quota(spec, count_usable_cpus(), scheduler_tick()));
+        if (standby != nullptr && !standby->program.fence.empty())
+            findings.push_back(examine_fence(standby->program));
         for (Finding& finding : findings) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = translate_option_names(std::move(*text));

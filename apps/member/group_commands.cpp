@@ -153,8 +153,9 @@ void GroupSession::execute(const CommandName& name, const command::Help&) {
     write(reply);
 }
 void GroupSession::execute(const CommandName& name, const command::Leave&) {
-    begin_to_leave();
-    expect(name, coordinator_.leave_group(group_));
+    const Request request = coordinator_.leave_group(group_);
+    begin_to_leave(request);
+    expect(name, request);
 }
 void GroupSession::execute(const CommandName& name, const command::Bad& command) {
     fail(name, {ErrorCode::bad_argument, command.sentence});

@@ -7,7 +7,7 @@ namespace quorate::apps {
 namespace {
 
 /// How long the session waits for the Left event. This is only a safeguard, because the library
-/// stops trying to leave after 2 s.
+/// stops trying to leave after 2 s, unless it reports a hand-over.
 constexpr std::int64_t leave_bound_ms = 4000;
 /// The delay before retrying a vote that failed with would_block.
 constexpr std::int64_t vote_again_ms = 10;
@@ -57,6 +57,10 @@ void GroupSession::report(const Event& event) {
     if (std::holds_alternative<Left>(event)) answer_all();
     if (const auto described = describe_event(event)) write(*described);
     if (const auto* done = std::get_if<RequestDone>(&event)) {
+        if (done->request == leave_request_ && done->error) {
+            abandoned_hand_over_ = true;
+            complain(done->error->message);
+        }
         const auto awaited = awaited_.extract(done->request);
         if (!awaited.empty()) reply_when_done(awaited.mapped(), *done);
     } else if (const auto* asked = std::get_if<VoteRequest>(&event)) {
@@ -126,25 +130,31 @@ void GroupSession::answer_all() {
 
 std::int64_t GroupSession::next_wake_up_ms() const {
     if (gone()) return never_ms;
-    if (leaving()) return leave_deadline_ms_;
+    if (leaving()) return now_ms() + SlowStop::poll_ms;
     if (!unsent_votes_.empty()) return now_ms() + vote_again_ms;
     const std::int64_t overdue = std::min(registry_.next_deadline_ms(), reads_.deadline_ms());
     return lines_wait() ? std::min(room_deadline_ms_, overdue) : overdue;
 }
 
-void GroupSession::begin_to_leave() {
+void GroupSession::begin_to_leave(const Request& request) {
     leave_deadline_ms_ = now_ms() + leave_bound_ms;
+    if (request) leave_request_ = *request;
 }
 
 void GroupSession::stop() {
-    if (leaving()) return;
-    begin_to_leave();
-    (void)coordinator_.stop_group(group_);
+    if (!leaving()) begin_to_leave(coordinator_.stop_group(group_));
+}
+
+void GroupSession::follow_stop() {
+    if (!leaving()) return;
+    slow_stop_.update(group_, [this](const std::string& line) { complain(line); });
+    if (!stop_waits_for().empty()) leave_deadline_ms_ = now_ms() + leave_bound_ms;
 }
 
 int GroupSession::exit_code() const {
     if (refused_) return exit_refused;
-    return disk_failed_ ? exit_data_dir : exit_ok;
+    if (disk_failed_) return exit_data_dir;
+    return abandoned_hand_over_ ? exit_not_seen : exit_ok;
 }
 
 void GroupSession::write(const Json& described) {

@@ -15,6 +15,7 @@
 #include "apps/member/member_output.h"
 #include "apps/member/ordered_reads.h"
 #include "apps/member/registry_handler.h"
+#include "apps/member/slow_stop.h"
 
 namespace quorate::apps {
 
@@ -64,6 +65,10 @@ public:
     /// Starts to shut the member down. A volatile member leaves the group; a durable member only
     /// stops, and keeps its membership.
     void stop();
+    /// Reports a stop that waits for a successor, and keeps it from timing out.
+    void follow_stop();
+    /// Returns what such a stop waits for, or an empty string.
+    const std::string& stop_waits_for() const { return slow_stop_.reason(); }
     /// Returns true if the member is leaving the group or has already left.
     bool leaving() const { return left_ || leave_deadline_ms_ != never_ms; }
     /// Returns true if the member has left the group, or if the timeout for leaving has expired.
@@ -117,7 +122,7 @@ private:
     void execute(const CommandName& name, const command::Leave& command);
     void execute(const CommandName& name, const command::Bad& command);
 
-    void begin_to_leave();
+    void begin_to_leave(const Request& request);
     void expect(const Awaited& awaited, const Request& request);
     void expect(const CommandName& name, const Request& request) {
         expect(Awaited{.name = name}, request);
@@ -151,6 +156,9 @@ private:
     std::string metrics_url_;
     std::int64_t room_deadline_ms_ = never_ms;   ///< when to stop holding input back
     std::int64_t leave_deadline_ms_ = never_ms;  ///< when to stop waiting for Left
+    RequestId leave_request_ = 0;
+    SlowStop slow_stop_;
+    bool abandoned_hand_over_ = false;
     bool left_ = false;
     bool refused_ = false;
     bool disk_failed_ = false;

@@ -1,6 +1,7 @@
 #include "apps/member/member_groups.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "apps/common/option_words.h"
@@ -11,10 +12,12 @@ namespace quorate::apps {
 namespace {
 
 /// Returns whether GroupSession prints the same on standard error, which it does for Refused,
-/// SecurityNotice and DiskChanged. The library logs only the last of them as an error.
+/// SecurityNotice, an abandoned hand-over and DiskChanged. The library logs only the last of them
+/// as an error.
 bool is_reported_by_session(const LogLine& line) {
     return line.level == LogLevel::error || line.text.starts_with("refused") ||
-           line.text.starts_with("security notice");
+           line.text.starts_with("security notice") ||
+           line.text.starts_with("abandoned the hand-over");
 }
 
 }  // namespace
@@ -45,8 +48,9 @@ std::optional<Error> MemberGroups::join(GroupOptions options) {
             if (all || !is_reported_by_session(line)) log(line);
         };
     }
-    auto joined =
-        coordinator_.join_group(options.type, options.instance, options.spec, options.member);
+    MemberOptions member = options.member;
+    member.leave_timeout = Duration::max();
+    auto joined = coordinator_.join_group(options.type, options.instance, options.spec, member);
     if (!joined) return Error{joined.error().code, options.locate(joined.error().message)};
     // Any earlier session for this group has ended, so the new session replaces it.
     std::erase_if(sessions_,
@@ -116,6 +120,16 @@ void MemberGroups::join_waiting() {
 void MemberGroups::stop() {
     waiting_.clear();
     for (const auto& session : sessions_) session->stop();
+}
+
+void MemberGroups::follow_stops() {
+    for (const auto& session : sessions_) {
+        session->follow_stop();
+        if (stop_signals_ < 2 || session->stop_waits_for().empty()) continue;
+        output_.complain(SlowStop::abandoned_by_signal);
+        output_.finish();
+        std::_Exit(exit_not_seen);  // The Coordinator's destructor would go on waiting.
+    }
 }
 
 GroupSession* MemberGroups::find(const std::string& name) const {

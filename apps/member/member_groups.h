@@ -34,6 +34,10 @@ public:
     }
     /// Stops the sessions of all groups.
     void stop();
+    void count_stop_signal() { ++stop_signals_; }
+    /// Calls GroupSession::follow_stop(). After a second signal, ends the process if a stop waits
+    /// for a successor.
+    void follow_stops();
 
     const std::vector<std::unique_ptr<GroupSession>>& all() const { return sessions_; }
     /// Returns the session of the group called `name`, or nullptr if there is none.
@@ -63,6 +67,7 @@ private:
     std::vector<GroupOptions> waiting_;  ///< groups to join once their old session has ended
     /// The exit status of the latest failed join since the last reload, or exit_ok
     int failure_ = exit_ok;
+    int stop_signals_ = 0;
     std::unique_ptr<MetricsServer> metrics_;
 };
 

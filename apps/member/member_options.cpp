@@ -386,8 +386,8 @@ Manual member_manual() {
                       "  quorate member --group plant.A --size 1\n"
                       "  # Run this in three terminals to form a group of three:\n"
                       "  quorate member --group plant.B --size 3\n"}},
-        .ends_with = {exit_ok, exit_usage, exit_cannot_bind, exit_internal, exit_data_dir,
-                      exit_refused}};
+        .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_cannot_bind, exit_internal,
+                      exit_data_dir, exit_refused}};
 }
 
 }  // namespace quorate::apps

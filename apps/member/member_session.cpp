@@ -58,6 +58,7 @@ int MemberSession::run() {
             end_ms_ = never_ms;
             groups_.stop();
         }
+        groups_.follow_stops();
         manager_.report(groups_.all(), groups_.leaving());
         output_.flush();
     }
@@ -104,7 +105,9 @@ void MemberSession::wait() {
 void MemberSession::take_signal() {
     signalfd_siginfo info{};
     if (read(signals_, &info, sizeof info) != sizeof info) return;
-    info.ssi_signo == SIGUSR1 ? change_options() : groups_.stop();
+    if (info.ssi_signo == SIGUSR1) return change_options();
+    groups_.count_stop_signal();
+    groups_.stop();
 }
 
 /// As a new start would, but for what goes on as it is.

@@ -136,11 +136,19 @@ void ServiceManager::report(const Groups& groups, bool leaving) {
         ready_ |= all_joined;
     }
     changed_ = false;
+    for (const auto& each : groups) report_slow_stop(each->stop_waits_for());
     send_changes(leaving);
 }
 
 void ServiceManager::extend_timeout(Duration time) const {
     if (socket_) send("EXTEND_TIMEOUT_USEC=" + std::to_string(time.count() / 1000) + '\n');
+}
+
+void ServiceManager::report_slow_stop(const std::string& waiting_for) {
+    if (waiting_for.empty() || now_ms() < extend_at_ms_) return;
+    extend_at_ms_ = now_ms() + 1000;
+    status_ = "STATUS=" + cut("waiting " + waiting_for) + '\n';
+    extend_timeout(std::chrono::seconds(10));
 }
 
 void ServiceManager::report_ready(const std::string& status, bool leaving) {

@@ -50,6 +50,9 @@ public:
     }
     /// Asks the service manager to allow at least `time` from now for the shutdown.
     void extend_timeout(Duration time) const;
+    /// Shows what a stop waits for, and keeps extending the stop timeout. Does nothing if
+    /// `waiting_for` is empty.
+    void report_slow_stop(const std::string& waiting_for);
     /// Like report(), but for a service that is already ready and composes its own status line.
     /// Sends READY=1 (STOPPING=1 if `leaving`) and a non-empty `status`, unless they were already
     /// sent.
@@ -82,6 +85,7 @@ private:
     bool changed_ = false;  ///< true if the status line must be rebuilt
     std::string status_;
     std::string detail_;
+    std::int64_t extend_at_ms_ = 0;
     /// The notifications to send, each in its own datagram: READY=1 or STOPPING=1, and the status
     /// line.
     std::array<std::string, 2> wanted_;

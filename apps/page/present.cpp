@@ -236,7 +236,7 @@ Json describe_member(const MemberInfo& member, const char* condition, bool leads
     Json properties = Json::array();
     for (const Property& each : member.properties) {
         if (hides_data && each.name != support::tie_breaker_property &&
-            each.name != support::program_property)
+            each.name != support::program_property && each.name != support::fence_property)
             continue;
         properties.push_back({{"name", as_text(each.name)}, {"value", as_text(each.value)}});
     }

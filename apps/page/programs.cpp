@@ -32,6 +32,7 @@ void add_program_of(const MemberInfo& member, const GroupStatus& group, Json& de
     }
     program->reason = as_text(program->reason);
     program->last_exit = as_text(program->last_exit);
+    program->fence.problem = as_text(program->fence.problem);
     standby::add_program(described, *program);
 }
 
@@ -56,6 +57,9 @@ void find_program_warnings(const standby::Assessment& assessment, const GroupSta
         // A member that does not respond has a warning of its own.
         if (!program || !member.alive) continue;
         const std::string name = as_text(member.name);
+        if (!program->fence.problem.empty())
+            findings.warning("The fence of " + name + ": " + as_text(describe(program->fence)) +
+                             '.');
         if (program->state == ProgramState::failed) {
             findings.warning(name + " has failed" + (program->reason.empty() ? "" : ": ") +
                              as_text(program->reason) + '.');

@@ -55,8 +55,15 @@ int order_to_continue_alone(const InspectCommandOptions& options) {
         complain(command, who + ": " + refusal->message);
         return refusal->code == ErrorCode::bad_argument ? exit_usage : exit_not_seen;
     }
-    std::cout << (options.json ? json_line({{"group", member->group}, {"name", member->name}})
-                               : who + " continues alone\n");
+    const bool founded = !member->status.incarnation;
+    if (options.json) {
+        std::cout << json_line(
+            {{"group", member->group}, {"name", member->name}, {"founded", founded}});
+    } else {
+        std::cout << who
+                  << (founded ? " has founded the pair alone: its state is empty\n"
+                              : " continues alone\n");
+    }
     return exit_ok;
 }
 

@@ -481,7 +481,9 @@ Manual continue_alone_manual() {
         "suffices only if exactly one member is running.\n"
         "\n"
         "Exits with 0 once the member holds the lease alone. Exits with 1 if it still\n"
-        "hears the other member, or has not been a voter beside it since its own start.\n",
+        "hears the other member, or has not been a voter beside it since its own start.\n"
+        "A restarted member without --data-dir instead founds the pair alone, with an\n"
+        "empty state.\n",
         "");
     manual.chapters = {
         {"Examples",

@@ -50,6 +50,8 @@ public:
     // ---- decisions ----
 
     bool is_eligible(Duration now) const;
+    /// Returns whether this member is eligible, and its program is not known to keep failing.
+    bool is_ready(Duration now) const { return is_eligible(now) && !is_on_probation(now); }
     /// Returns why an active program must stop although the lease is valid, or nullopt.
     std::optional<standby::Ending> reason_to_stop(bool standby_is_ready) const;
     std::uint8_t priority(Duration now) const;

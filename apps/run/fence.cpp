@@ -4,136 +4,185 @@
 #include <system_error>
 
 #include "apps/run/children.h"
+#include "apps/run/processes.h"
+#include "support/reserved_properties.h"
 
 namespace quorate::apps {
 
 namespace {
 
-constexpr int fence_ranks = 6;
-/// The minimum time from a failed fence command to the next attempt
-constexpr Duration between_fence_attempts = std::chrono::seconds(1);
 /// GroupStatus::silent_peer changes without an event, so it is polled at least this often.
 constexpr Duration longest_fence_poll = std::chrono::milliseconds(40);
+/// The health check begins this long before a turn, so that it does not use up that turn.
+constexpr Duration check_ahead = std::chrono::seconds(2);
+
+constexpr const char* cannot_kill =
+    "the --fence command has timed out, but cannot be killed: waiting for its processes";
+
+std::string milliseconds_of(Duration time) {
+    return std::to_string(time.count() / 1'000'000) + " ms";
+}
 
 }  // namespace
 
-Fence::Fence(const ProgramPlan& plan, MemberOutput& output) : output_(output) {
-    plan_.fence = plan.fence;
-    plan_.fence_delay = plan.fence_delay;
-    plan_.hook_timeout = plan.hook_timeout;
-    plan_.inheritance = plan.inheritance;
-    plan_.group = plan.group;
-}
+Fence::Fence(const ProgramPlan& plan, std::string problem, MemberOutput& output)
+    : plan_(plan),
+      output_(output),
+      schedule_(plan.fence_delay),
+      status_{.problem = std::move(problem)} {}
 
 void Fence::stop() {
     plan_.fence.clear();
-    monitor_ = GuardChannel();
+    check_ = GuardChannel();
+    command_ = GuardChannel();
     next_update_at_ = Duration::max();
 }
 
-void Fence::update(Group& group) {
+void Fence::update(Group& group, bool is_ready, bool is_in_maintenance) {
     if (plan_.fence.empty()) return;
     // Read the result before the status, so that the status covers the command's whole run.
-    const auto result = monitor_.is_open() ? monitor_.receive<GuardReport>() : std::nullopt;
+    const auto result = command_.is_open() ? command_.receive<GuardReport>() : std::nullopt;
     const GroupStatus status = group.status();
     const Duration now = boot_time();
-    const Timing timing = status.timing.value_or(Timing{});
-    notice_pause(now, timing);
-    follow_silence(now, status);
-    if (step_ == Step::running && (result || !monitor_.is_open())) {
+    schedule_.update(now, status);
+    follow_silence(now, status, is_ready);
+    if (step_ == Step::running && (result || !command_.is_open())) {
         if (result && result->kind == GuardReport::Kind::fenced) {
             on_success(now, group);
         } else {
-            retry_after(now,
-                        result ? result->message.data() : "the process that ran --fence has died");
+            fail(now, describe_failure(result));
         }
     }
-    if (step_ == Step::waiting && due_ && now >= *due_) start_command(now, status);
-    next_update_at_ = now + std::min(timing.heartbeat / 5, longest_fence_poll);
-    if (step_ == Step::waiting && due_) next_update_at_ = std::min(next_update_at_, *due_);
+    if (step_ == Step::running && now > plan_.fence_deadline + kill_timeout &&
+        std::exchange(status_.problem, cannot_kill) != cannot_kill)
+        output_.complain(cannot_kill);
+    next_update_at_ =
+        now + std::min(status.timing.value_or(Timing{}).heartbeat / 5, longest_fence_poll);
+    if (step_ == Step::waiting && was_ready_) {
+        const Duration due = prepare_attempt(now, status, is_in_maintenance);
+        if (due <= now) {
+            start_command(now, status);
+        } else {
+            next_update_at_ = std::min(next_update_at_, due);
+        }
+    }
+    if (status_ != published_ && group.set_property(support::fence_property, encode(status_)))
+        published_ = status_;
 }
 
-void Fence::notice_pause(Duration now, const Timing& timing) {
-    const Duration pause = now - std::exchange(updated_at_, now).value_or(now);
-    // A frame from the peer clears `silent_peer` for election_max, which a longer pause can hide.
-    if (pause >= timing.election_max) stayed_silent_ = false;
-    if (pause < timing.heartbeat + plan_.fence_delay / 2) return;
-    // The peer has kept counting, so its turn may be now. The group reports a continued silence
-    // election_max after the pause.
-    paused_rank_until_ = now + 2 * timing.election_max;
-    due_.reset();
-}
-
-void Fence::follow_silence(Duration now, const GroupStatus& status) {
-    if (status.leader) known_ = {status.incarnation, status.term, status.leader};
+void Fence::follow_silence(Duration now, const GroupStatus& status, bool is_ready) {
+    if (is_ready) ready_at_ = now;
     if (status.silent_peer.empty()) {
-        due_.reset();
-        stayed_silent_ = false;
-    } else if (!due_) {
-        due_ = now + rank(now, status) * plan_.fence_delay;
+        was_ready_.reset();
+        if (std::exchange(has_refused_twin_, false)) status_.problem.clear();
+        health_ = Health::unchecked;
+        check_ = GuardChannel();
+    } else if (!was_ready_) {
+        // The silence began election_max ago. The loss of the lease may have stopped the program.
+        const Timing timing = status.timing.value_or(Timing{});
+        was_ready_ = ready_at_ >= now - timing.election_max - timing.heartbeat;
     }
 }
 
-/// Both members cannot have rank 0, or both rank 1: the leader of the later term needed the other's
-/// vote, so the other has left the earlier term.
-int Fence::rank(Duration now, const GroupStatus& status) const {
-    const bool is_second = std::ranges::any_of(status.members, [&](const MemberInfo& member) {
-        return member.voter && member.id < status.id;
-    });
-    if (now < paused_rank_until_) return is_second ? 5 : 4;
-    if (known_.incarnation != status.incarnation || known_.term != status.term)
-        return is_second ? 3 : 2;
-    return known_.leader == status.id ? 0 : 1;
+/// Runs the health check if an attempt is near, and returns when that attempt may begin.
+Duration Fence::prepare_attempt(Duration now, const GroupStatus& status, bool is_in_maintenance) {
+    if (health_ == Health::checking) check_health();
+    plan_.member = status.id.hex();
+    plan_.endpoint = status.endpoint;
+    const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
+    if (self == status.members.end()) return Duration::max();
+    if (self->name == status.silent_peer) {
+        if (!std::exchange(has_refused_twin_, true)) {
+            status_.problem =
+                "the other member has the same name, so the command could switch "
+                "this machine off";
+            output_.complain("not running --fence: " + status_.problem +
+                             ". Give each member its own --name");
+        }
+        return Duration::max();
+    }
+    const Duration in_later_round = schedule_.next_attempt_at(now, false);
+    const Duration if_fit = schedule_.next_attempt_at(now, true);
+    if (!was_ready_.value_or(false) || is_in_maintenance || if_fit == in_later_round)
+        return in_later_round;
+    if (plan_.health_check.empty()) return if_fit;
+    if (health_ == Health::unchecked && if_fit <= now + check_ahead) check_health();
+    return health_ == Health::passed ? if_fit : in_later_round;
+}
+
+void Fence::check_health() try {
+    if (health_ == Health::unchecked) {
+        plan_.silent_peer.clear();
+        check_ = start_child(Child::monitor, plan_, output_.style() == Style::json).line;
+        health_ = Health::checking;
+    }
+    if (health_ != Health::checking) return;
+    const auto result = check_.receive<GuardReport>();
+    if (!result && check_.is_open()) return;
+    check_ = GuardChannel();
+    health_ = result && result->message.front() == 0 ? Health::passed : Health::failed;
+    if (health_ == Health::failed)
+        output_.complain("the health check fails, so the other member may run --fence first");
+} catch (const std::system_error&) {
+    health_ = Health::failed;
 }
 
 void Fence::start_command(Duration now, const GroupStatus& status) {
-    plan_.member = status.id.hex();
-    plan_.endpoint = status.endpoint;
     plan_.silent_peer = status.silent_peer;
+    plan_.fence_deadline = schedule_.begin_attempt(now);
+    if (plan_.fence_timeout < plan_.fence_deadline - now)
+        plan_.fence_deadline = now + plan_.fence_timeout;
+    started_at_ = now;
+    health_ = Health::unchecked;
+    check_ = GuardChannel();
+    ++status_.attempts;
     print("started");
     try {
-        monitor_ = start_child(Child::monitor, plan_, output_.style() == Style::json).line;
+        command_ = start_child(Child::monitor, plan_, output_.style() == Style::json).line;
     } catch (const std::system_error& refused) {
-        return retry_after(now, refused.what());
+        return fail(now, refused.what());
     }
     step_ = Step::running;
-    started_at_ = now;
-    stayed_silent_ = true;
 }
 
 void Fence::on_success(Duration now, Group& group) {
-    if (!stayed_silent_) {
+    status_.problem.clear();
+    if (!schedule_.confirm(now)) {
         step_ = Step::waiting;
         return print("outdated");
     }
     print("succeeded");
     // A pause of up to half a delay keeps the rank, and shortens the lead over the other member.
     if (now - started_at_ > plan_.fence_delay / 2) {
-        output_.complain("the --fence command took " +
-                         std::to_string((now - started_at_).count() / 1'000'000) +
-                         " ms, so a cut cable could switch both machines off: increase "
+        output_.complain("the --fence command took " + milliseconds_of(now - started_at_) +
+                         ", so a cut cable could switch both machines off: increase "
                          "--fence-delay to twice that time or more; it is " +
-                         std::to_string(plan_.fence_delay.count() / 1'000'000) + " ms");
+                         milliseconds_of(plan_.fence_delay));
     }
     step_ = Step::continuing;
     const Request request = group.continue_alone([this](const RequestDone& done) {
-        if (done.error) return retry_after(boot_time(), done.error->message);
+        if (done.error) return fail(boot_time(), done.error->message);
         step_ = Step::waiting;
-        due_.reset();
     });
-    if (!request) retry_after(now, request.error().message);
+    if (!request) fail(now, request.error().message);
 }
 
-/// Reports a failed attempt, and schedules the next one. A round has one delay for each rank,
-/// so that the two members' turns never coincide.
-void Fence::retry_after(Duration now, const std::string& problem) {
+std::string Fence::describe_failure(const std::optional<GuardReport>& result) const {
+    if (!result) return "the process that ran --fence has died";
+    if (result->end != ProgramEnd::hung) return hook_problem("--fence", result->number, {});
+    if (plan_.fence_deadline - started_at_ == plan_.fence_timeout)
+        return hook_problem("--fence", std::nullopt, plan_.fence_timeout);
+    return "the --fence command failed to finish within this member's turn of " +
+           milliseconds_of(plan_.fence_delay) + ": set --fence-delay to twice its run time";
+}
+
+void Fence::fail(Duration now, const std::string& problem) {
+    ++status_.failures;
+    status_.problem = problem;
     print("failed");
     output_.complain("cannot continue without " + plan_.silent_peer + ": " + problem);
     step_ = Step::waiting;
-    const Duration earliest = now + between_fence_attempts;
-    if (!due_ || *due_ >= earliest) return;
-    const Duration round = fence_ranks * plan_.fence_delay;
-    *due_ += ((earliest - *due_) / round + 1) * round;
+    schedule_.on_failure(now);
 }
 
 void Fence::print(const char* state) {

@@ -19,7 +19,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ProgramPlan, command, warm, on_active, on_sta
                                    start_within, stop_within, kill_within, shutdown_within,
                                    hook_timeout, terminates_group, health_check, health_interval,
                                    on_redundancy_lost, on_redundancy_restored, fence, group, member,
-                                   endpoint, silent_peer, owes_standby, cleans_up, inheritance)
+                                   endpoint, silent_peer, fence_deadline, owes_standby, cleans_up,
+                                   inheritance)
 
 /// The plan is encoded as CBOR, not JSON, because a program's arguments need not be UTF-8.
 bool GuardChannel::send_plan(const ProgramPlan& plan) {

@@ -61,12 +61,14 @@ struct ProgramPlan {
     std::string on_redundancy_restored;
     std::string fence;
     Duration fence_delay{};
+    Duration fence_timeout = Duration::max();  ///< --hook-timeout, if the user has stated it
     Inheritance inheritance;
     // The member process fills in the following fields before it starts a guard:
     std::string group;
     std::string member;
     std::string endpoint;
-    std::string silent_peer;  ///< set only for a monitor that must run `fence` (fence.h)
+    std::string silent_peer;    ///< set only for a monitor that must run `fence` (fence.h)
+    Duration fence_deadline{};  ///< the boot_time() at which that monitor kills the command
     /// True if the previous guard died during an activation or the --on-standby command after it,
     /// so this guard must first run --on-standby.
     bool owes_standby = false;

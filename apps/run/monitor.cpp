@@ -10,6 +10,7 @@
 #include <cstdlib>
 
 #include "apps/common/ending_signals.h"
+#include "apps/run/fence_command.h"
 #include "apps/run/processes.h"
 
 namespace quorate::apps {
@@ -37,7 +38,6 @@ public:
     Monitor(GuardChannel line, const ProgramPlan& plan) : line_(std::move(line)), plan_(plan) {}
 
     void run() {
-        if (fences()) start_hook("--fence", plan_.fence, {{"QUORATE_PEER", plan_.silent_peer}});
         while (line_.is_open()) {
             follow_check();
             follow_hook();
@@ -46,8 +46,6 @@ public:
     }
 
 private:
-    bool fences() const { return !plan_.silent_peer.empty(); }
-
     void follow_check() {
         const Duration now = boot_time();
         if (check_ && (check_->status || now >= check_due_)) {
@@ -75,8 +73,6 @@ private:
                     report_with(GuardReport::Kind::trouble,
                                 hook_problem(hook_option_, hook_->status, plan_.hook_timeout)));
                 hook_.reset();
-            } else if (fences()) {
-                line_.send_message(GuardReport{GuardReport::Kind::fenced});
             }
         }
         if (!order_ || hook_due_ != never) return;
@@ -148,6 +144,7 @@ void run_monitor(GuardChannel line, ProgramPlan plan) {
     // the hooks. These commands could otherwise accept connections meant for the supervised
     // program.
     if (std::exchange(plan.inheritance.socket_activated, false)) withhold_activated_sockets();
+    if (!plan.silent_peer.empty()) return run_fence(std::move(line), plan);
     Monitor(std::move(line), plan).run();
 }
 

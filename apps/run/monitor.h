@@ -22,8 +22,7 @@ struct MonitorOrder {
 bool needs_monitor(const ProgramPlan& plan);
 
 /// Runs the monitor until the member closes `line`. Sends the GuardReports `health` and `trouble`.
-/// If ProgramPlan::silent_peer is set, runs the fence command at once, and sends one `trouble` when
-/// it has ended. That message is empty if it succeeded. Throws std::system_error.
+/// If ProgramPlan::silent_peer is set, calls run_fence() instead. Throws std::system_error.
 void run_monitor(GuardChannel line, ProgramPlan plan);
 
 }  // namespace quorate::apps

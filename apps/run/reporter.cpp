@@ -45,6 +45,12 @@ void Reporter::set_program_text(std::string_view text) {
     program_text_ = support::escaped(text, "\t");
 }
 
+void Reporter::set_fence(const standby::FenceStatus& fence) {
+    if (fence_ == fence) return;
+    fence_ = fence;
+    show_metrics(groups_.all().front()->group().name());
+}
+
 bool Reporter::standby_is_ready() const {
     return !assessment_.ready.empty();
 }
@@ -70,7 +76,7 @@ bool Reporter::redundancy_has_changed(Duration now) {
 void Reporter::show_metrics(const std::string& group) const {
     const standby::ProgramStatus& program = publisher_.program();
     std::vector<ServerMetric> metrics;
-    metrics.reserve(standby::program_states.size() + 1);
+    metrics.reserve(standby::program_states.size() + 3);
     for (const standby::ProgramState state : standby::program_states) {
         metrics.push_back({.name = "quorate_program_state",
                            .meaning = standby::program_state_help,
@@ -82,6 +88,18 @@ void Reporter::show_metrics(const std::string& group) const {
                        .kind = ServerMetric::Kind::counter,
                        .value = static_cast<double>(program.restarts),
                        .labels = {{"group", group}}});
+    if (fence_) {
+        metrics.push_back({.name = "quorate_fence_attempts_total",
+                           .meaning = "How often this member has run its fence command.",
+                           .kind = ServerMetric::Kind::counter,
+                           .value = static_cast<double>(fence_->attempts),
+                           .labels = {{"group", group}}});
+        metrics.push_back({.name = "quorate_fence_failures_total",
+                           .meaning = "How many of those attempts have failed.",
+                           .kind = ServerMetric::Kind::counter,
+                           .value = static_cast<double>(fence_->failures),
+                           .labels = {{"group", group}}});
+    }
     groups_.show(std::move(metrics));
 }
 

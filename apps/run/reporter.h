@@ -22,6 +22,8 @@ public:
                                               const GroupStatus& status, standby::Host& host);
     /// Sets the program's own status text, which is appended to the service manager's status line.
     void set_program_text(std::string_view text);
+    /// Sets the state of the fence, for the metrics.
+    void set_fence(const standby::FenceStatus& fence);
     /// Returns the time by which update() must be called again, or Duration::max().
     Duration next_update_at() const { return publisher_.next_update_at(); }
     /// Returns true if the latest assessment found a member that is ready to take over.
@@ -37,6 +39,7 @@ private:
 
     standby::ProgramPublisher publisher_;
     std::string program_text_;
+    std::optional<standby::FenceStatus> fence_;  ///< empty without --fence
 
     standby::Assessment assessment_;
     Duration assessed_at_{};

@@ -10,6 +10,7 @@
 #include "apps/common/subcommand.h"
 #include "apps/member/session_runner.h"
 #include "apps/run/children.h"
+#include "apps/run/fence_command.h"
 #include "apps/run/run_session.h"
 #include "support/number.h"
 
@@ -30,6 +31,7 @@ int run_program(RunCommandOptions options) {
                             ": not found, or not an executable file");
         return exit_usage;
     }
+    options.fence_problem = check_fence(options.program);
     return run_session("run", options.member.name, [&](Coordinator& coordinator, int signals) {
         return RunSession(options, coordinator, signals);
     });

@@ -22,14 +22,14 @@ void add_run_options(OptionGroups& all) {
         ("health-interval", none(), "interval of --health-check, in ms, 1 ms to 1 year; a check fails if it takes longer than both this and 2 s (default: 1000)")
         ("preempt-after", text("0"), "displace a member of lower --priority only after this one has been ready and connected for this many ms, 0 to 86400000");
     all.add("Two machines").add_options()
-        ("fence", none(), "with --pair: shell command to run when the other member falls silent; it must exit with status 0 only once that machine is off, and this member then continues alone; it is repeated if it fails or exceeds --hook-timeout")
-        ("fence-delay", none(), "time that the standby waits before it runs --fence, in ms, 1 ms to 1 year; must be at least twice the command's run time, so that a cut cable leaves one machine running (default: 2000)");
+        ("fence", none(), "with --pair: shell command to run when the other member falls silent; it must exit with status 0 only once that machine is off, and this member then continues alone; it is repeated if it fails, and killed after --fence-delay at the latest")
+        ("fence-delay", none(), "length of each member's turn to run --fence, of which the active member has the first, in ms, 1 ms to 1 year; must be at least twice the command's run time, so that a cut cable leaves one machine running (default: 2000)");
     all.add("Hooks").add_options()
         ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or times out")
         ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active")
         ("on-redundancy-lost", none(), "shell command to run when, for 2 s, no program has been active, no standby has been ready or no member may fail")
         ("on-redundancy-restored", none(), "shell command to run when the redundancy has been back for 2 s")
-        ("hook-timeout", text("10000"), "kill a hook after this many ms, 1 ms to 1 year")
+        ("hook-timeout", text("10000"), "kill a hook after this many ms, 1 ms to 1 year; if given, it also limits --fence")
         ("clean-up", po::bool_switch(), "run only the --on-standby command and exit, without joining the group; PROGRAM is not needed");
     // clang-format on
 }

@@ -4,6 +4,7 @@
 
 #include "apps/common/manual.h"
 #include "apps/run/candidacy.h"
+#include "apps/run/fence_command.h"
 #include "apps/run/run_option_list.h"
 
 namespace quorate::apps {
@@ -89,6 +90,7 @@ void take_fence_delay(const Values& values, const GroupSpec& spec, ProgramPlan& 
     if (values.has("fence") && !spec.pair)
         refuse("fence", "requires --pair: any other group continues with its majority");
     plan.fence_delay = default_fence_delay;
+    if (!values.map["hook-timeout"].defaulted()) plan.fence_timeout = plan.hook_timeout;
     if (!values.has("fence-delay")) return;
     if (!values.has("fence")) refuse("fence-delay", "requires --fence");
     plan.fence_delay = milliseconds_in(values, "fence-delay");
@@ -185,6 +187,11 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     // The shell reports success for an empty command, such as an unset variable.
     if (has_fence && options.program.fence.find_first_not_of(" \t\n") == std::string::npos)
         return BadUsage{"--fence is empty: give a command that switches the other machine off"};
+    if (has_fence && is_no_fence(options.program.fence)) {
+        return BadUsage{
+            "--fence needs a shell command that switches the other machine off and waits for "
+            "that, not true, false, a comment or a background job"};
+    }
     return options;
 }
 

@@ -17,6 +17,7 @@ struct RunCommandOptions {
     MemberCommandOptions member;  ///< contains exactly one group
     ProgramPlan program;
     std::string warning;                  ///< printed at startup if an option was adjusted
+    std::string fence_problem;            ///< the result of check_fence()
     std::optional<Duration> stop_within;  ///< --stop-within as given, before any shortening
     Duration preempt_after{};
     bool once = false;

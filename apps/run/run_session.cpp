@@ -40,8 +40,10 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
                   .priority = options.member.groups.front().member.priority,
                   .preempt_after = options.preempt_after}),
       reporter_(groups_, manager_, boot_time()),
+      fence_(plan_, options.fence_problem, output_),
       priority_(options.member.groups.front().member.priority) {
     if (!options.warning.empty()) output_.complain(options.warning);
+    if (!options.fence_problem.empty()) output_.complain("warning: " + options.fence_problem);
     if (!manager_.problem().empty()) output_.complain(manager_.problem());
 }
 
@@ -67,11 +69,13 @@ int RunSession::run() {
         if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
         supervise_guard();
-        fence_.update(session().group());
+        fence_.update(session().group(), candidacy_.is_ready(boot_time()),
+                      shared_->is_in_maintenance());
         follow_group();
         supervise_monitor();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
         if (exits_ && program_ != 0 && boot_time() >= next_extension_at_) extend_stop_timeout();
+        groups_.follow_stops();
         manager_.report(groups_.all(), exits_);
         output_.flush();
         output_.drop_backlog();
@@ -118,7 +122,10 @@ void RunSession::wait() {
 }
 
 void RunSession::take_signal(int number) {
-    if (number != SIGUSR1 && number != SIGUSR2) return exit();
+    if (number != SIGUSR1 && number != SIGUSR2) {
+        groups_.count_stop_signal();
+        return exit();
+    }
     if (guard_ && program_ != 0)
         return guard_->send_message(GuardOrder{.kind = GuardOrder::Kind::signal, .signal = number});
     output_.complain(std::string("ignoring SIG") + sigabbrev_np(number) +
@@ -131,6 +138,8 @@ void RunSession::take_events() {
     const Duration limit = boot_time() + plan_.kill_within;
     while (const std::optional<Event> event = session().next_event()) {
         manager_.notice(session().group(), *event);
+        if (const auto* elected = std::get_if<LeaderElected>(&*event))
+            fence_.on_leader_elected(*elected);
         if (!pass_event(*event, *shared_)) session().report(*event);
         if (boot_time() >= limit) return;
     }
@@ -468,6 +477,7 @@ void RunSession::report_status(Duration now, const GroupStatus& status) {
     standby::ProgramStatus program = candidacy_.status(now, phase);
     program.has_temporary_name = has_default_name_ && standby::has_process_id(shared_->name());
     program.storage = shared_->storage();
+    if (!plan_.fence.empty()) reporter_.set_fence(fence_.status());
     auto changed = reporter_.update(now, program, status, *host_);
     if (!changed || exits_) return;
     Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};

@@ -89,7 +89,7 @@ private:
     Descendants descendants_;
     Candidacy candidacy_;
     Reporter reporter_;
-    Fence fence_{plan_, output_};
+    Fence fence_;
     std::unique_ptr<support::AsyncFile> orders_file_;  ///< null without a directory
     std::optional<GroupHost> host_;                    ///< set by join()
     std::optional<standby::SharedState> shared_;       ///< set by join()

@@ -1,6 +1,7 @@
 // quorate serve FILE: runs a ZooKeeper-compatible server as a durable member of a group.
 #include <poll.h>
 #include <signal.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +18,7 @@
 #include "apps/common/security_options.h"
 #include "apps/common/subcommand.h"
 #include "apps/member/service_manager.h"
+#include "apps/member/slow_stop.h"
 #include "apps/serve/ensemble_manager.h"
 #include "apps/serve/ensemble_timing.h"
 #include "apps/serve/zoo_config.h"
@@ -82,6 +84,11 @@ public:
         group.on_security_notice(
             [](const SecurityNotice& notice) { complain("serve", notice.sentence); });
         group.on_joined([this, &group](const Joined&) { check_timing(group.spec().timing); });
+        group.on_request_done([this](const RequestDone& done) {
+            // The library logs the reason.
+            if (done.request == stop_request_ && done.error && stops_ && code_ == exit_ok)
+                code_ = exit_not_seen;
+        });
         group.on_left([this](const Left&) { has_left_ = true; });
         group.on_split([this](const Split&) {
             complain(
@@ -94,9 +101,10 @@ public:
             // Report readiness as soon as the server listens. The first of three servers has no
             // quorum until the second starts, and a start script may wait for the first to be
             // ready.
-            manager_.report_ready(status_, stops_);
+            manager_.report_ready(slow_stop_.reason().empty() ? status_ : "", stops_);
             wait(group);
             coordinator_.dispatch();
+            if (stop_request_ != 0 && !has_left_) follow_stop(group);
             if (Clock::now() >= next_check_at_) check_ensemble(group);
         }
         if (!changes_role_ || code_ != exit_ok) return code_;
@@ -137,7 +145,11 @@ private:
     void check_ensemble(Group& group) {
         next_check_at_ = Clock::now() + EnsembleManager::check_interval;
         if (stops_ || changes_role_ || has_left_) return;
-        if (ensemble_.advance(group)) changes_role_ = bool(coordinator_.leave_group(group));
+        if (ensemble_.advance(group)) {
+            const Request request = coordinator_.leave_group(group);
+            changes_role_ = request.ok();
+            if (request) stop_request_ = *request;
+        }
         if (Clock::now() < split_ends_at_) return;
         split_ends_at_ = Clock::time_point::max();
         if (group.status().members.size() > 1) return;
@@ -151,18 +163,28 @@ private:
     void wait(Group& group) {
         enum { from_group, from_signals, from_watchdog, to_manager };
         pollfd ready[] = {{coordinator_.descriptor(), POLLIN, 0},
-                          {stops_ ? -1 : signals_, POLLIN, 0},
+                          {signals_, POLLIN, 0},
                           {manager_.watchdog(), POLLIN, 0},
                           {manager_.waits_for(), POLLOUT, 0}};
         const bool is_alone = config_.ensemble.servers.empty();
-        poll(ready, std::size(ready), is_alone ? -1 : EnsembleManager::check_interval.count());
+        const int idle_ms =
+            is_alone ? -1 : static_cast<int>(EnsembleManager::check_interval.count());
+        poll(ready, std::size(ready), stops_ ? SlowStop::poll_ms : idle_ms);
         if (ready[from_watchdog].revents != 0)
             manager_.report_alive(std::vector<const Group*>{&group});
-        if (ready[from_signals].revents != 0) {
-            stops_ = true;
-            manager_.report_ready(status_, stops_);
-            (void)coordinator_.stop_group(group);
-        }
+        signalfd_siginfo info{};
+        if (ready[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info)
+            return;
+        has_second_signal_ = std::exchange(stops_, true);
+        manager_.report_ready(status_, stops_);
+        if (const Request request = coordinator_.stop_group(group)) stop_request_ = *request;
+    }
+    void follow_stop(const Group& group) {
+        slow_stop_.update(group, [](const std::string& line) { complain("serve", line); });
+        manager_.report_slow_stop(slow_stop_.reason());
+        if (!has_second_signal_ || slow_stop_.reason().empty()) return;
+        complain("serve", SlowStop::abandoned_by_signal);
+        std::_Exit(exit_not_seen);  // The Coordinator's destructor would go on waiting.
     }
     void end(int code, const std::string& why) {
         code_ = code;
@@ -184,6 +206,9 @@ private:
     std::unique_ptr<MetricsServer> metrics_;
     int code_ = exit_ok;
     bool stops_ = false;
+    bool has_second_signal_ = false;
+    RequestId stop_request_ = 0;
+    SlowStop slow_stop_;
     bool changes_role_ = false;
     bool has_left_ = false;
 };
@@ -232,6 +257,7 @@ int serve(const po::variables_map& options) {
     config->member.trust_refusals = options["trust-refusals"].as<bool>();
     config->member.auto_repair = options["auto-repair"].as<bool>();
     config->member.security = security;
+    config->member.leave_timeout = Duration::max();
     warn_of_open_peer_port(*config);
     // All ports listen as zoo.cfg says, like those of Apache's server, with and without keys.
     config->member.security.trust_network = true;
@@ -260,8 +286,8 @@ Manual serve_manual() {
                           "  printf '%s\\n' dataDir=zk-data clientPort=2181 \\\n"
                           "      clientPortAddress=127.0.0.1 > example.cfg\n"
                           "  quorate serve example.cfg\n"}},
-            .ends_with = {exit_ok, exit_usage, exit_cannot_bind, exit_internal, exit_data_dir,
-                          exit_output, exit_refused}};
+            .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_cannot_bind, exit_internal,
+                          exit_data_dir, exit_output, exit_refused}};
 }
 
 int serve_command(const Arguments& arguments) {

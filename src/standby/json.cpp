@@ -27,6 +27,10 @@ void add_program(Json& member, const ProgramStatus& program) {
     member["restarts"] = program.restarts;
     member["last_exit"] = string_or_null(program.last_exit);
     member["program_reason"] = string_or_null(program.reason);
+    if (program.fence == FenceStatus{}) return;
+    member["fence"] = {{"attempts", program.fence.attempts},
+                       {"failures", program.fence.failures},
+                       {"problem", string_or_null(program.fence.problem)}};
 }
 
 Json describe(const Switchover& entry) {

@@ -26,7 +26,7 @@ Json parse_object(std::string_view text);
 std::string serialize(const Json& json);
 
 /// Adds the fields `program`, `restarts`, `last_exit` and `program_reason` to a member's JSON
-/// object. The last two are null if they are empty.
+/// object. The last two are null if they are empty. Adds `fence` if that has anything to report.
 void add_program(Json& member, const ProgramStatus& program);
 /// Returns an object with the fields `time_ms`, `from`, `to`, `cause`, `detail`, `epoch`, `term`
 /// and `count`. `from` and `detail` are null if they are empty. Adds `key` unless it is empty.

@@ -20,11 +20,33 @@ const MemberInfo* find_lease_holder_without_program(const GroupStatus& group) {
     return is_found ? &*leader : nullptr;
 }
 
+/// Returns a fault of a single member that the states of the programs do not show, or an empty
+/// string.
+std::string find_hidden_fault(const GroupStatus& group) {
+    std::vector<std::string_view> names;
+    for (const MemberInfo& member : group.members) {
+        if (member.role == Role::observer || !member.alive) continue;
+        if (member.voter && member.disk_stalled)
+            return "the disk of " + member.name + " is stalled";
+        names.emplace_back(member.name);
+    }
+    std::ranges::sort(names);
+    const auto twin = std::ranges::adjacent_find(names);
+    if (twin == names.end()) return {};
+    return "two members have the same name, " + std::string(*twin) +
+           ", so orders and fences cannot tell them apart";
+}
+
 /// Sets the problem of a group in which no program is active.
 void explain_outage(const GroupStatus& group, Assessment& assessment) {
     assessment.problem = "no program is active";
     if (!group.quorum) {
         assessment.problem += ": there is no quorum";
+        for (const MemberInfo& member : group.members) {
+            const FenceStatus fence = published_fence(member);
+            if (member.id == group.id && !fence.problem.empty())
+                assessment.problem += "; fence: " + describe(fence);
+        }
         return;
     }
     const MemberInfo* holder = find_lease_holder_without_program(group);
@@ -79,6 +101,7 @@ std::optional<ProgramStatus> published_program(const MemberInfo& member) {
         program.storage.kind = static_cast<OrderStorage::Kind>(kind - storage_names.begin());
     program.storage.stamp = field_or<std::int64_t>(json, "stored", 0);
     program.storage.error = field_or(json, "errno", 0);
+    program.fence = published_fence(member);
     return program;
 }
 
@@ -111,6 +134,8 @@ std::string details_of(const ProgramStatus& program) {
                 (program.restarts == 1 ? " restart" : " restarts");
     }
     if (!program.last_exit.empty()) text += ", last exit: " + program.last_exit;
+    if (const std::string fence = describe(program.fence); !fence.empty())
+        text += ", fence: " + fence;
     return text;
 }
 
@@ -144,6 +169,8 @@ std::optional<Assessment> assess(const GroupStatus& group) {
     const std::optional<Assessment> pair = assess_pair(group);
     if (!group.other_leader.empty()) {
         result.problem = "another group with this name has a leader: " + group.other_leader;
+    } else if (std::string fault = find_hidden_fault(group); !fault.empty()) {
+        result.problem = std::move(fault);
     } else if (pair && pair->redundancy == Redundancy::degraded) {
         result.problem = "no standby is ready: " + pair->problem;
     } else if (expects_standby && result.ready.empty()) {
@@ -169,7 +196,8 @@ std::optional<Assessment> assess_pair(const GroupStatus& group) {
         result.problem = std::ranges::find_if(group.members, is_live_voter)->name +
                          " runs alone, so writes are stored on one machine";
     } else {
-        result.redundancy = Redundancy::good;
+        result.problem = find_hidden_fault(group);
+        result.redundancy = result.problem.empty() ? Redundancy::good : Redundancy::degraded;
     }
     return result;
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "quorate/events.h"
+#include "standby/fence_status.h"
 #include "support/reserved_properties.h"
 
 namespace quorate::standby {
@@ -62,6 +63,7 @@ struct ProgramStatus {
     bool expects_standby = false;
     bool has_temporary_name = false;  ///< true if the member's default name contains its process id
     OrderStorage storage = {};
+    FenceStatus fence = {};  ///< has a property of its own, so encode() ignores it
     bool operator==(const ProgramStatus&) const = default;
 };
 

@@ -49,7 +49,8 @@ TEST_F(ContinueAlone, KeepsEveryWriteAfterTheOtherMemberIsKilled) {
 
     const Ended repeated = order({"--json"});
     ASSERT_EQ(repeated.status, 0) << repeated.errors;
-    EXPECT_EQ(Json::parse(repeated.output), (Json{{"group", "test.A"}, {"name", "m0"}}));
+    EXPECT_EQ(Json::parse(repeated.output),
+              (Json{{"group", "test.A"}, {"name", "m0"}, {"founded", false}}));
 
     start_in_pair(1);
     expect_history({"/before", "/alone"});

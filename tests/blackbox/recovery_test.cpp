@@ -255,12 +255,14 @@ TEST_F(Recovery, ADirectoryWithoutAnIdIsRefusedInFavourOfAnother) {
     expect_recovery_from_another("the member's id: recover from another member's directory");
 }
 
-TEST_F(Recovery, TheDirectoryOfAMemberThatLeftIsRefusedInFavourOfAnother) {
+TEST_F(Recovery, TheDirectoryOfAMemberThatLeftIsAcceptedWithAWarning) {
     start_with_data();
     members_[2]->write_command("leave");
     ASSERT_EQ(members_[2]->process.await_exit(), 0);
     for (auto& member : members_) member.reset();
-    expect_recovery_from_another("or was evicted: recover from another member's directory");
+    expect_text(mend("recover", 2, {"--yes"}), {"had left the group", "is missing"});
+    start(2);
+    expect_history({"/before"});
 }
 
 TEST_F(Recovery, UndoBringsBackTheOnlyCopyOfTheData) {

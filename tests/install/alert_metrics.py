@@ -22,6 +22,21 @@ def missing_series(selectors, url):
             if not any(line.startswith(name + "{") and label in line for line in lines)]
 
 
+def await_series(executable, options, selectors):
+    command = [executable, "run", "--group", "test.alerts", *options, "--beacon", "off", "--json",
+               "--listen", "tcp://127.0.0.1:0", "--metrics", "127.0.0.1:0", "--", "sleep", "600"]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as member:
+        try:
+            url = next(event["url"] for event in map(json.loads, member.stdout) if event["event"] == "metrics")
+            deadline = time.monotonic() + 20
+            while missing := missing_series(selectors, url):
+                assert time.monotonic() < deadline, f"quorate run does not export {missing}"
+                time.sleep(0.05)
+        finally:
+            member.terminate()
+            member.communicate()
+
+
 def main(executable, root):
     rules = (root / "packaging/alerts.yml").read_text()
     selectors = sorted(set(SELECTOR.findall(rules)))
@@ -34,18 +49,9 @@ def main(executable, root):
     # Skip the metrics that need a state machine or a peer. tests/python/test_{replicated,paths}.py check those.
     absent = ("quorate_machine_", "quorate_replica_", "quorate_path_")
     selectors = [each for each in selectors if not each[0].startswith(absent)]
-    command = [executable, "run", "--group", "test.alerts", "--size", "1", "--beacon", "off", "--json",
-               "--listen", "tcp://127.0.0.1:0", "--metrics", "127.0.0.1:0", "--", "sleep", "600"]
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as member:
-        try:
-            url = next(event["url"] for event in map(json.loads, member.stdout) if event["event"] == "metrics")
-            deadline = time.monotonic() + 20
-            while missing := missing_series(selectors, url):
-                assert time.monotonic() < deadline, f"quorate run does not export {missing}"
-                time.sleep(0.05)
-        finally:
-            member.terminate()
-            member.communicate()
+    of_fence = [each for each in selectors if each[0].startswith("quorate_fence_")]
+    await_series(executable, ["--size", "1"], [each for each in selectors if each not in of_fence])
+    await_series(executable, ["--pair", "--fence", "exit 3"], of_fence)
 
 
 if __name__ == "__main__":

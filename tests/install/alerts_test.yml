@@ -78,6 +78,18 @@ tests:
           - exp_labels: {severity: warning, group: A, instance: bert, state: failed}
             exp_annotations: {summary: The program or the health check of A fails on bert.}
 
+  - name: A failed fence is reported, and a successful one is not
+    interval: 15s
+    input_series:
+      - {series: 'quorate_fence_failures_total{group="A", instance="anna"}', values: 0x3 1x10}
+      - {series: 'quorate_fence_failures_total{group="A", instance="bert"}', values: 0x14}
+    alert_rule_test:
+      - alertname: QuorateFenceFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, instance: anna}
+            exp_annotations: {summary: The fence of A has failed on anna.}
+
   - name: Two active programs are reported
     interval: 15s
     input_series:

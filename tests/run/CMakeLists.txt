@@ -14,10 +14,11 @@ quorate_test(run_program SOURCES inheritance_test.cpp kill_timer_test.cpp lifecy
 quorate_test(run_operation SOURCES options_test.cpp planned_stop_test.cpp signals_test.cpp status_test.cpp steering_test.cpp
              LINK test_run own_network LABELS blackbox SLOTS 2)
 quorate_test(run_maintenance SOURCES maintenance_test.cpp LINK test_run own_network LABELS blackbox)
-quorate_test(run_pair SOURCES fence_test.cpp LINK test_run own_network LABELS blackbox)
+quorate_test(run_pair SOURCES fence_test.cpp pair_operation_test.cpp LINK test_run own_network LABELS blackbox)
 quorate_test(run_mixed SOURCES mixed_test.cpp LINK test_run own_network LABELS blackbox)
 # The wait for orders depends on exact timing, so it is tested in a simulated cluster.
 quorate_test(run_orders SOURCES orders_test.cpp LINK quorate_apps quorate::testing LABELS kit)
+quorate_test(run_fence_schedule SOURCES fence_schedule_test.cpp LINK quorate_apps quorate::testing LABELS kit)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
 # The member pauses between scans for 20 times their cost, which grows with the sockets of parallel tests.

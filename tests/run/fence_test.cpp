@@ -10,7 +10,7 @@ namespace {
 
 class RunFence : public testing::Test {
 protected:
-    static constexpr std::int64_t delay_ms = 400;
+    static constexpr std::int64_t delay_ms = 1000;
     /// A fence that records its caller and target. The tests kill the target themselves.
     static constexpr const char* recording_fence = "echo $name $QUORATE_PEER >>$dir/fenced";
 
@@ -112,19 +112,19 @@ TEST_F(RunFence, StandbyFencesAfterTheDelayAndContinuesWithEveryWriteUntilTheOth
 
 TEST_F(RunFence, ActiveMemberFencesWithoutTheDelay) {
     // A member that waited for this delay would exceed the test's patience.
-    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 3600000"));
+    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence 'exit 0' --fence-delay 3600000"));
     standby().kill();
     EXPECT_FALSE(program_event(active(), "active").is_null());
 }
 
 TEST_F(RunFence, StandbyDoesNotFenceBeforeTheDelay) {
-    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 3600000"));
+    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence 'exit 0' --fence-delay 3600000"));
     active().kill();
     EXPECT_TRUE(fence_event(standby(), Duration(2000)).is_null());
 }
 
 TEST_F(RunFence, PausedLeaderGivesUpItsFirstTurn) {
-    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 2000"));
+    ASSERT_NO_FATAL_FAILURE(start_both("", "--fence 'exit 0' --fence-delay 2000"));
     active().send_signal(SIGSTOP);
     standby().kill();
     std::this_thread::sleep_for(Duration(1200));  // the length of the pause
@@ -147,18 +147,101 @@ TEST_F(RunFence, RepeatsAFailedFenceAndStaysInactiveUntilItSucceeds) {
 
 TEST_F(RunFence, KillsAndRepeatsAFenceThatHangs) {
     ASSERT_NO_FATAL_FAILURE(
-        start_both("sleep 1000 & echo $! >$dir/pid; wait", "--hook-timeout 1000"));
+        start_both("sleep 1000 & echo $! >$dir/pid; wait", "--hook-timeout 600"));
     standby().kill();
     EXPECT_TRUE(ends(take_pid()));
-    EXPECT_TRUE(active().await_error("failed to finish within 1000 ms (--hook-timeout)"));
+    EXPECT_TRUE(active().await_error("failed to finish within 600 ms (--hook-timeout)"));
     for (const char* state : {"started", "failed", "started"})
         EXPECT_EQ(next_fence_state(active()), state);
+}
+
+TEST_F(RunFence, AttemptEndsWithItsTurnAndLeavesNoProcess) {
+    ASSERT_NO_FATAL_FAILURE(start_both("setsid sleep 1000 & echo $! >$dir/pid; wait"));
+    standby().kill();
+    const pid_t escaped = take_pid();
+    ASSERT_EQ(next_fence_state(active()), "started");
+    ASSERT_EQ(next_fence_state(active()), "failed");
+    EXPECT_FALSE(std::filesystem::exists("/proc/" + std::to_string(escaped)));
+    EXPECT_TRUE(active().await_error("set --fence-delay to twice its run time"));
+}
+
+TEST_F(RunFence, WarnsOfAMissingProgramAndShowsItsFailuresButNotItsPassword) {
+    ASSERT_NO_FATAL_FAILURE(start_both("USER=admin /nonexistent/power-off --password s3cret"));
+    EXPECT_TRUE(active().await_error("the program of the --fence command is not found"));
+    standby().kill();
+    std::string status;
+    EXPECT_TRUE(eventually([&] {
+        status = run({"status", "--connect", endpoints_[active_]}).output;
+        return status.find("(the --fence command failed with exit status 127)") != status.npos;
+    })) << status;
+    active().kill();
+    EXPECT_PRED_FORMAT2(testing::IsNotSubstring, "s3cret", status + active().errors());
+}
+
+TEST_F(RunFence, UnhealthyMemberWaitsARoundLonger) {
+    // The periodic check is too rare to notice the fault, so only the fence's own check does.
+    ASSERT_NO_FATAL_FAILURE(start_both(
+        recording_fence, "--health-check 'test ! -e $dir/sick' --health-interval 3600000"));
+    std::ofstream(file("sick")).close();
+    standby().kill();
+    EXPECT_TRUE(active().await_error("the health check fails"));
+    EXPECT_TRUE(fence_event(active(), Duration(4 * delay_ms)).is_null());
+    EXPECT_EQ(next_fence_state(active()), "started");
+}
+
+TEST_F(RunFence, NeverFencesAMemberOfItsOwnName) {
+    Process& first = start("anna", recording_fence);
+    Process copy(
+        shell("exec $quorate run --group test.A --pair --beacon off --name anna "
+              "--election-min-ms 600 --election-max-ms 700 --peer-timeout-ms 3000 --seed " +
+              endpoints_["anna"] + " -- sleep 1000"));
+    EXPECT_TRUE(eventually([&] {
+        const std::string status = run({"status", "--connect", endpoints_["anna"]}).output;
+        return status.find("degraded: two members have the same name") != status.npos;
+    }));
+    copy.kill();
+    EXPECT_TRUE(first.await_error("not running --fence"));
+    EXPECT_FALSE(std::filesystem::exists(file("fenced")));
+}
+
+TEST_F(RunFence, SoleVoterGivesNoVoteToAMemberWithoutAProgram) {
+    ASSERT_NO_FATAL_FAILURE(start_both(""));
+    standby().send_signal(SIGTERM);
+    ASSERT_EQ(standby().await_exit(), 0);
+    Process laptop(
+        shell("exec $quorate member --group test.A --pair --beacon off --json --hold "
+              "--election-min-ms 600 --election-max-ms 700 --peer-timeout-ms 3000 "
+              "--seed " +
+              endpoints_[active_]));
+    ASSERT_FALSE(laptop.await_event("joined").is_null());
+    // This outlasts the laptop's startup wait.
+    EXPECT_EQ(active().await_event("program", Duration(1500)), Json());
+    laptop.kill();
+    EXPECT_EQ(registry(active_, "create"), 0);
+}
+
+TEST_F(RunFence, OperatorLetsARestartedVolatileMemberFoundThePairAlone) {
+    ASSERT_NO_FATAL_FAILURE(start_both(recording_fence));
+    ASSERT_EQ(registry(active_, "create"), 0);
+    const std::string survivor = active_;
+    const std::string lost = standby_;
+    standby().kill();
+    Process& restarted = start(survivor, recording_fence);
+    EXPECT_EQ(restarted.await_event("program", Duration(1500)), Json());
+    const auto order = run({"continue-alone", "--connect", endpoints_[survivor]});
+    EXPECT_EQ(order.status, 0);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "its state is empty", order.output);
+    EXPECT_FALSE(program_event(restarted, "active").is_null());
+    EXPECT_EQ(registry(survivor, "create"), 0);
+    start(lost, recording_fence);
+    ASSERT_NO_FATAL_FAILURE(await_both());
+    EXPECT_EQ(registry(lost, "get"), 0);
 }
 
 TEST_F(RunFence, FenceDoesNotOutliveTheMember) {
     for (const int signal : {SIGTERM, SIGKILL}) {
         ASSERT_NO_FATAL_FAILURE(
-            start_both("sleep 1000 & echo $! >$dir/pid; wait", "--hook-timeout 3600000"));
+            start_both("", "--fence-delay 3600000 --fence 'sleep 1000 & echo $! >$dir/pid; wait'"));
         standby().kill();
         const pid_t fence = take_pid();
         active().send_signal(signal);
@@ -168,8 +251,9 @@ TEST_F(RunFence, FenceDoesNotOutliveTheMember) {
 }
 
 TEST_F(RunFence, DiscardsASuccessIfThePeerWasHeardWhileTheFenceRan) {
-    ASSERT_NO_FATAL_FAILURE(start_both("until [ -e $dir/done ]; do sleep 0.02; done; rm $dir/done",
-                                       "--hook-timeout 3600000"));
+    ASSERT_NO_FATAL_FAILURE(start_both("",
+                                       "--fence-delay 3600000 --fence 'until [ -e $dir/done ]; do "
+                                       "sleep 0.02; done; rm $dir/done'"));
     Process& fencer = active();
     Process& peer = standby();
     peer.send_signal(SIGSTOP);
@@ -233,12 +317,16 @@ TEST_F(RunFence, CleanStopOfTheActiveMemberIsOneSwitchOverWithoutAFence) {
 }
 
 TEST(RunFenceUsage, RejectsOptionsThatCannotWork) {
-    for (const auto& [options, message] :
-         std::map<std::string, std::string>{{"--fence true", "requires --pair"},
-                                            {"--pair --fence ' '", "--fence is empty"},
-                                            {"--pair --fence-delay 100", "requires --fence"},
-                                            {"--pair --fence true --fence-delay 0", "fence-delay"},
-                                            {"--tie-breaker", "quorate member instead"}}) {
+    for (const auto& [options, message] : std::map<std::string, std::string>{
+             {"--fence 'exit 0'", "requires --pair"},
+             {"--pair --fence true", "needs a shell command"},
+             {"--pair --fence 'off &'", "needs a shell command"},
+             {"--pair --fence '# off'", "needs a shell command"},
+             {"--pair --fence Yes", "needs a shell command"},
+             {"--pair --fence ' '", "--fence is empty"},
+             {"--pair --fence-delay 100", "requires --fence"},
+             {"--pair --fence 'exit 0' --fence-delay 0", "fence-delay"},
+             {"--tie-breaker", "quorate member instead"}}) {
         Process refused(
             shell("exec $quorate run --group test.A --beacon off " + options + " -- true"));
         ASSERT_EQ(refused.await_exit(), 64) << options;

@@ -74,7 +74,13 @@ TEST_F(StandbySteering, ObeysOnlyOrdersWithoutANameIfTwoProgramsShareOne) {
     start("anna");
     ASSERT_TRUE(becomes("anna", "active"));
     start("anna+2");
-    ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    const auto has_ready_standby = [&] {
+        return std::ranges::any_of(lines_of("members"), [](const Json& line) {
+            return line.value("program", "") == "ready";
+        });
+    };
+    ASSERT_TRUE(eventually(has_ready_standby));
+    EXPECT_EQ(redundancy(), "degraded");
     for (const Arguments& order :
          {Arguments{"switchover", "--to", "anna"}, Arguments{"maintenance", "on", "anna"}}) {
         expect_refused(order, "several members are named");
@@ -82,7 +88,7 @@ TEST_F(StandbySteering, ObeysOnlyOrdersWithoutANameIfTwoProgramsShareOne) {
     EXPECT_EQ(log_until("anna up"), "anna up\n");
     EXPECT_EQ(command({"switchover"}).status, 0);
     EXPECT_EQ(log_until("anna+2 up"), "anna up\nanna down\nanna+2 up\n");
-    ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    ASSERT_TRUE(eventually(has_ready_standby));
     EXPECT_EQ(command({"switchover"}).status, 0);
     EXPECT_TRUE(log_until("anna up").ends_with("anna+2 down\nanna up\n"));
 }

@@ -67,7 +67,8 @@ export function members(all, leader, coordinated, isStandby) {
                           a.name.localeCompare(b.name, "en", {numeric: true});
   return el(crowd ? "ul.crowd" : "ul", [...all].sort(order).map((member) => {
     const [tone, shape, words] = standing(member, leader, coordinated, isStandby);
-    const properties = member.properties.filter((property) => !isProgramStatus(property) && !isTieBreakerMark(property))
+    const properties = member.properties.filter((property) => !isProgramStatus(property) && !isTieBreakerMark(property) &&
+                                                property.name !== "quorate.fence")
       .map(({name, value}) => `${name}: ${value}`).join(" · ");
     const title = [member.name, words, member.endpoint, properties, member.clock && `clock ${member.clock}`]
       .filter(Boolean).join("\n");

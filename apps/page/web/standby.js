@@ -30,8 +30,12 @@ export function programStanding(member) {
   return member.condition === "unreachable" ? ["warning", "warning", `${words}, unreachable`] : [tone, shape, words];
 }
 
-export function restarts({restarts: count, last_exit: lastExit}) {
-  return `${count} ${count === 1 ? "restart" : "restarts"}${lastExit ? ` · last exit: ${lastExit}` : ""}`;
+const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+export function restarts({restarts: count, last_exit: lastExit, fence}) {
+  return [counted(count, "restart"), lastExit && `last exit: ${lastExit}`,
+          fence && `fence: ${counted(fence.attempts, "attempt")}, ${counted(fence.failures, "failure")}`]
+    .filter(Boolean).join(" · ");
 }
 
 const causeTones = {start: "unknown", planned: "unknown", preempted: "unknown", unknown: "unknown", exit: "warning"};

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <numeric>
 #include <random>
@@ -62,7 +64,12 @@ private:
         pair_.start(host, "--election-min-ms 400 --peer-timeout-ms 2000 --election-max-ms " +
                               std::to_string(election_max_ms) + " --fence-delay " +
                               std::to_string(fence_delay_ms) + ' ' + set_points_.option() +
+                              " --health-check 'test ! -e " + sick_file(host) + '\'' +
                               (durable_ ? " --warm --data-dir " + disk : ""));
+    }
+
+    std::string sick_file(std::size_t host) {
+        return plant_.folder() + "/sick-" + std::to_string(host);
     }
 
     /// Switches fenced machines on again until the pair is redundant. Returns the active host.
@@ -80,7 +87,7 @@ private:
     /// Returns the next fault's number. Every fault hits each role once before any is repeated.
     unsigned draw() {
         if (deck_.empty()) {
-            deck_.resize(durable_ ? 22 : 16);
+            deck_.resize(durable_ ? 26 : 20);
             std::iota(deck_.begin(), deck_.end(), 0U);
             std::ranges::shuffle(deck_, random_);
         }
@@ -145,13 +152,30 @@ private:
                 wait_up_to(election_max_ms);
                 break;
             case 8:
+                begin("cable cut, and unhealthy");
+                std::ofstream(sick_file(host)).close();
+                plant_.cut_off(host);
+                await_survivor();
+                EXPECT_TRUE(pair_.runs(other)) << "the unhealthy machine has fenced the other";
+                std::filesystem::remove(sick_file(host));
+                break;
+            case 9:
+                begin("cable flaps");
+                for (int flap = 0; flap < 3 && pair_.runs(0) && pair_.runs(1); ++flap) {
+                    plant_.cut_off(host);
+                    wait_up_to(2 * election_max_ms);
+                    plant_.network().heal();
+                    wait_up_to(2 * election_max_ms);
+                }
+                break;
+            case 10:
                 begin("clean stop, then the other killed");
                 stop(host);
                 wait_up_to(election_max_ms);
                 pair_.fence(other);
                 start_both();
                 break;
-            case 9:
+            case 11:
                 begin("both stop at once");
                 plant_.member(host).signal(SIGTERM);
                 wait_up_to(20);

@@ -1,0 +1,125 @@
+#include "apps/run/fence_command.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <strings.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <iomanip>
+#include <sstream>
+#include <vector>
+
+#include "apps/common/ending_signals.h"
+#include "apps/run/processes.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// Returns false if /bin/sh fails with these arguments. Discards its output.
+bool shell_succeeds(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), "sh");
+    std::vector<char*> words(arguments.size() + 1);
+    std::ranges::transform(arguments, words.begin(), [](std::string& word) { return word.data(); });
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+        posix_spawn_file_actions_addopen(&actions, descriptor, "/dev/null", O_RDWR, 0);
+    pid_t shell = 0;
+    int status = 0;
+    if (posix_spawn(&shell, "/bin/sh", &actions, nullptr, words.data(), environ) == 0)
+        waitpid(shell, &status, 0);
+    posix_spawn_file_actions_destroy(&actions);
+    return status == 0;
+}
+
+/// Returns the program that `command` begins with, or an empty string if only a shell can tell.
+std::string program_of(const std::string& command) {
+    std::istringstream words(command);
+    for (std::string word;
+         words >> std::ws && words >> std::quoted(word, words.peek() == '\'' ? '\'' : '"');) {
+        if (word.find_first_of("$`\\'\"(){}<>|&;~*?[#") != std::string::npos) return {};
+        if (word.starts_with("PATH=")) return {};
+        if (word.find('=') == std::string::npos) return word;
+    }
+    return {};
+}
+
+/// Kills all descendants, and reaps them. A process of another user, as under sudo, cannot be
+/// killed. This function waits for its end, unless the member closes `line`.
+void end_descendants(const Descendants& descendants, GuardChannel& line) {
+    for (int pause_ms = 1; descendants.kill_all(); pause_ms = std::min(2 * pause_ms, 128)) {
+        (void)line.receive<GuardOrder>();
+        if (pause_ms == 128 && !line.is_open()) return;
+        poll(nullptr, 0, pause_ms);
+        while (waitpid(-1, nullptr, WNOHANG) > 0) {
+        }
+    }
+}
+
+}  // namespace
+
+bool is_no_fence(const std::string& command) {
+    std::istringstream words(command);
+    std::string word;
+    if (!(words >> word)) return true;
+    words >> std::ws;
+    if (word.starts_with('#') && command.find('\n') == std::string::npos) return true;
+    if (command[command.find_last_not_of(" \t\n")] == '&') return true;
+    constexpr std::array switches{"true",     "false",  "yes",     "no",   "on",
+                                  "off",      "1",      "0",       ":",    "enabled",
+                                  "disabled", "enable", "disable", "none", "auto"};
+    return words.eof() && std::ranges::any_of(switches, [&](const char* each) {
+               return strcasecmp(each, word.c_str()) == 0;
+           });
+}
+
+std::string check_fence(const ProgramPlan& plan) {
+    if (plan.fence.empty()) return {};
+    if (!shell_succeeds({"-n", "-c", plan.fence})) return "the --fence command has a syntax error";
+    const std::string program = program_of(plan.fence);
+    if (!program.empty() && !is_runnable(program) &&
+        (program.find('/') != std::string::npos ||
+         !shell_succeeds({"-c", "command -v -- \"$1\"", "sh", program})))
+        return "the program of the --fence command is not found, or is not executable";
+    if (plan.fence_timeout < plan.fence_delay / 2) {
+        return "--hook-timeout ends the --fence command before half of --fence-delay, so a slow "
+               "one never succeeds";
+    }
+    return {};
+}
+
+void run_fence(GuardChannel line, const ProgramPlan& plan) {
+    const Descriptor children{or_throw(take_over_signals({SIGCHLD}), "cannot create a signalfd")};
+    const Descendants descendants;
+    Job::Variables variables = member_variables(plan);
+    variables["QUORATE_PEER"] = plan.silent_peer;
+    Job job(Job::Hook{plan.fence}, variables, plan.inheritance, nullptr);
+    // After a success, a process that the command left in the background may finish.
+    while (line.is_open() && (job.status ? *job.status == 0 : boot_time() < plan.fence_deadline)) {
+        std::array<pollfd, 2> all{{{line.descriptor(), POLLIN, 0}, {children.get(), POLLIN, 0}}};
+        const timespec left =
+            to_timespec(std::max<Duration>(plan.fence_deadline - boot_time(), {}));
+        ppoll(all.data(), all.size(), job.status ? nullptr : &left, nullptr);
+        (void)line.receive<GuardOrder>();
+        signalfd_siginfo info{};
+        (void)!read(children.get(), &info, sizeof info);
+        int status = 0;
+        for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+            if (ended != job.pid() || job.status) continue;
+            job.status = status;
+            if (status == 0) line.send_message(GuardReport{GuardReport::Kind::fenced});
+        }
+    }
+    job.signal(SIGKILL);  // for a system whose /proc does not list the descendants
+    end_descendants(descendants, line);
+    line.send_message(GuardReport{GuardReport::Kind::ended, job.status.value_or(0),
+                                  job.status ? ProgramEnd::unrequested : ProgramEnd::hung});
+}
+
+}  // namespace quorate::apps
