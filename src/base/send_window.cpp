@@ -22,7 +22,8 @@ std::size_t min_window_bytes(const SendWindow::Limits& limits) {
 std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
     if (pieces_.empty() && used_at_ + transfer_idle_time < now) {
         *this = {};
-        size_ = min_piece_bytes;
+        // The first pieces define the fastest delivery, so they must not fill a slow link.
+        size_ = min_window_bytes(limits);
         began_at_ = now;
     }
     // With two pieces in flight, the link carries one while the other is acknowledged. A window

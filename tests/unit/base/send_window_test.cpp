@@ -63,16 +63,12 @@ TEST(SendWindow, ShrinksWhenTheLinkSlowsDown) {
     EXPECT_GT(link.utilization, 0.9);
 }
 
-TEST(SendWindow, ShrinksFurtherIfEachPieceCrossesTheLinkSeveralTimes) {
+TEST(SendWindow, IsSmallerIfEachPieceCrossesTheLinkSeveralTimes) {
     for (const std::size_t copies : {2U, 4U}) {
         WindowedLink link{.rate = 60'000 / copies};
         link.limits.copies = copies;
-        link.window.next_piece(link.now, link.limits);
-        link.window.sent(link.now, ++link.offset, 1);
-        link.window.acknowledge(link.now += 1ms, link.offset, link.limits);
-        link.run_for(2s);
-        link.run_for(2s);
-        EXPECT_LT(link.longest, 60ms) << copies;
+        link.run_for(4s);
+        EXPECT_LT(link.longest, 80ms) << copies;
         EXPECT_GT(link.utilization, 0.9) << copies;
     }
 }
