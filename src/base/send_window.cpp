@@ -24,6 +24,7 @@ std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
         *this = {};
         // The first pieces define the fastest delivery, so they must not fill a slow link.
         size_ = min_window_bytes(limits);
+        least_delivery_time_ = limits.round_trip;
         began_at_ = now;
     }
     // With two pieces in flight, the link carries one while the other is acknowledged. A window

@@ -39,6 +39,9 @@ public:
         std::size_t max_piece_bytes = 0;
         std::size_t max_bytes = 0;  ///< in flight; one piece may exceed it
         std::size_t copies = 1;     ///< how often each piece crosses the sender's link
+        /// The path's round trip without a transfer, if it is known. Otherwise the fastest piece
+        /// stands for it, although that piece may itself have waited in a queue.
+        Nanos round_trip = never;
     };
 
     /// Returns the size of the next piece, or 0 while the window is full. After a second without

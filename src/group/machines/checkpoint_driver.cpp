@@ -338,6 +338,19 @@ bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,
     return true;
 }
 
+/// Returns the leader's longest round trip to a member, or `never` if one is unknown.
+Nanos CheckpointDriver::longest_round_trip() const {
+    if (!group_.leads()) return base::never;
+    Nanos longest{};
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.id == context_.self) continue;
+        const Peer* const peer = peers_.find(member.id);
+        if (peer == nullptr || peer->round_trip == Nanos{}) return base::never;
+        longest = std::max(longest, peer->round_trip);
+    }
+    return longest;
+}
+
 void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine& machine,
                               Progress& progress) {
     const Checkpoint& checkpoint = machine.control->checkpoint;
@@ -350,7 +363,7 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
     upload.next = std::max(upload.next, uploaded);
     const std::size_t chunk_bytes = context_.options.compaction.chunk_bytes;
     const base::SendWindow::Limits limits{raft.log_transfer_delay(), chunk_bytes, 8 * chunk_bytes,
-                                          group_.roster().size() - 1};
+                                          group_.roster().size() - 1, longest_round_trip()};
     // A commit needs only a majority, and would leave a follower on a slower link far behind.
     upload.window.acknowledge(
         context_.now(), group_.leads() ? raft.delivered_index(context_.time) : uploaded, limits);

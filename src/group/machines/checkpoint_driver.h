@@ -116,6 +116,7 @@ private:
                 Nanos waited) const;
     /// Returns whether `step` is new, or must be proposed again because it may have been lost.
     bool should_propose(Step step, std::uint64_t checkpoint, Progress& progress) const;
+    Nanos longest_round_trip() const;
     void upload(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Progress& progress);
 

@@ -67,8 +67,9 @@ TEST(SendWindow, IsSmallerIfEachPieceCrossesTheLinkSeveralTimes) {
     for (const std::size_t copies : {2U, 4U}) {
         WindowedLink link{.rate = 60'000 / copies};
         link.limits.copies = copies;
+        link.limits.round_trip = link.round_trip;
         link.run_for(4s);
-        EXPECT_LT(link.longest, 80ms) << copies;
+        EXPECT_LT(link.longest, 60ms) << copies;
         EXPECT_GT(link.utilization, 0.9) << copies;
     }
 }
