@@ -13,6 +13,7 @@
 #include "support/number.h"
 #include "testing/faults.h"
 #include "testing/leaders.h"
+#include "testing/random_faults.h"
 #include "testing/sim/time_service.h"
 #include "testing/simulation.h"
 #include "testing/worker.h"

@@ -1,4 +1,4 @@
-// Injects network faults, and random schedules of all kinds of faults, into a simulated cluster.
+// Injects network faults into a simulated cluster.
 #pragma once
 
 #include <vector>
@@ -21,9 +21,5 @@ struct Partition {
 };
 
 void set_network(Simulation& simulation, const testing::NetworkConditions& conditions);
-
-/// Implements Cluster::run_with_faults().
-void run_with_faults(Simulation& simulation, Nanos time, Simulation::Condition invariant,
-                     const testing::FaultOptions& options);
 
 }  // namespace quorate::kit
