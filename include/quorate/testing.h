@@ -82,15 +82,27 @@ struct FaultOptions {
     bool partitions = true;  ///< isolated hosts, two-way and one-way partitions
     bool network = true;     ///< delay and loss
     bool pauses = true;
-    bool hangs = true;
+    bool hangs = true;  ///< false also turns `long_hangs` and `busy_components` off
     /// Crashes and power cuts, followed by a restart with the disk. They affect only hosts that
-    /// were added with a Program.
+    /// were added with a Program. False also turns `stops` and `crashes_after_commit` off.
     bool crashes = true;
     bool clock_drift = true;  ///< within the bound that MemberOptions::clock_drift states
     bool leader_transfers = true;
     Duration interval = std::chrono::seconds(1);  ///< the mean time between two faults
-    Duration longest = std::chrono::seconds(3);   ///< the longest time that a fault lasts
+    Duration longest = std::chrono::seconds(3);   ///< the longest time that a fault lasts, except a long hang
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
+    /// Hangs of 11 to 15 s, so that a leader hands over (MemberOptions::component_timeout). At most
+    /// one begins per 30 s, and only if it can end within the run.
+    bool long_hangs = true;
+    /// A component runs its handlers and tasks only once per 10 to 500 ms, while its groups keep running.
+    bool busy_components = true;
+    /// Clean shutdowns as by Cluster::stop(), followed by a restart. They affect the same hosts as `crashes`.
+    bool stops = true;
+    /// A host crashes or loses power when one of its requests has committed, before the completion
+    /// runs. Like other crashes, this does not interrupt a blocking call such as Group::await().
+    bool crashes_after_commit = true;
+    /// Steps of one host's wall clock by up to 2 h in either direction, each followed by the step back.
+    bool clock_steps = true;
 };
 
 /// A clock synchronisation daemon that Cluster::install_time_service() can simulate. The error

@@ -122,7 +122,12 @@ testing::FaultOptions faults_of(py::handle from) {
             .leader_transfers = flag("leader_transfers"),
             .interval = seconds(from.attr("interval"), "interval"),
             .longest = seconds(from.attr("longest"), "longest"),
-            .at_once = read_as<std::size_t>(from.attr("at_once"), "at_once")};
+            .at_once = read_as<std::size_t>(from.attr("at_once"), "at_once"),
+            .long_hangs = flag("long_hangs"),
+            .busy_components = flag("busy_components"),
+            .stops = flag("stops"),
+            .crashes_after_commit = flag("crashes_after_commit"),
+            .clock_steps = flag("clock_steps")};
 }
 
 void create(py::handle self, py::handle seed, py::handle network, py::handle time_limit,

@@ -73,13 +73,18 @@ class FaultOptions:
     partitions: bool = True
     network: bool = True
     pauses: bool = True
-    hangs: bool = True
-    crashes: bool = True
+    hangs: bool = True  # False also turns long_hangs and busy_components off
+    crashes: bool = True  # False also turns stops and crashes_after_commit off
     clock_drift: bool = True
     leader_transfers: bool = True
     interval: float = 1.0  # the mean time between two faults
-    longest: float = 3.0  # the longest time that a fault lasts
+    longest: float = 3.0  # the longest time that a fault lasts, except a long hang
     at_once: int = 2  # the maximum number of overlapping faults
+    long_hangs: bool = True  # of 11 to 15 s, so that a leader hands over
+    busy_components: bool = True  # handlers and tasks run only once per 10 to 500 ms
+    stops: bool = True  # clean shutdowns of hosts that have a program, followed by a restart
+    crashes_after_commit: bool = True  # a request has committed, but its completion does not run
+    clock_steps: bool = True  # of one host's wall clock by up to 2 h, each followed by the step back
 
 
 class TimeService(StrEnum):

@@ -325,8 +325,7 @@ void Cluster::stop(Coordinator& host) {
     kit::Process& process = impl_->running(host, "stop");
     simulation.run([] { return true; }, simulation.now());  // fails if the caller may not wait
     process.begin_shutdown();
-    simulation.run([&] { return process.workers().empty(); }, base::never);
-    if (!process.has_ended()) simulation.end(process.host(), "was stopped");
+    simulation.run([&] { return process.has_ended(); }, base::never);
 }
 
 Coordinator& Cluster::restart(Coordinator& host, Disk disk) {
@@ -353,9 +352,7 @@ void Cluster::set_clock_drift(Coordinator& host, double rate) {
 void Cluster::step_clock(Coordinator& host, Duration by) {
     kit::Host& stepped = impl_->host(host);
     impl_->check_time("clock step", std::chrono::abs(by));
-    impl_->simulation().timeline().add(stepped.name(),
-                                       "wall clock stepped by " + kit::format_time(by));
-    stepped.clock->step_realtime(by);
+    impl_->simulation().step_clock(stepped, by);
 }
 
 void Cluster::set_time_service(Coordinator& host, bool running) {

@@ -42,9 +42,24 @@ void Process::run_as_component(const std::function<void()>& code) {
 }
 
 void Process::serve() {
+    if (std::exchange(has_new_commit_, false) && simulation_.on_commit) {
+        const auto on_commit = simulation_.on_commit;  // a copy, because it may reset itself
+        on_commit(*this);
+    }
     if (is_busy()) return;
     run_deferred();
+    if (is_stopping_ && workers_.empty() && !has_ended()) simulation_.end(host_, "was stopped");
+    if (lag_ > Nanos(0) && !paused_ && simulation_.now() >= lags_until_) end_hang();
     if (!may_run_component()) return;
+    run_component();
+    if (lag_ > Nanos(0) && !has_ended()) {
+        begin_hang();
+        lags_until_ = simulation_.now() + lag_;
+        simulation_.request_step(lag_);
+    }
+}
+
+void Process::run_component() {
     if (internals().needs_dispatch()) {
         run_as_component(std::function(dispatcher_));  // a copy, because it may replace itself
         run_deferred();
@@ -67,6 +82,14 @@ void Process::serve() {
 void Process::when_idle(std::function<void()> action) {
     deferred_.push_back(std::move(action));
     if (has_ended() || !is_busy()) run_deferred();
+}
+
+void Process::when_ended(std::function<void()> action) {
+    if (has_ended()) {
+        simulation_.scheduler().after({}, std::move(action));
+    } else {
+        at_end_.push_back(std::move(action));
+    }
 }
 
 void Process::run_deferred() {
@@ -117,25 +140,46 @@ void Process::hang() {
     when_idle([this] {
         if (has_ended()) return;
         simulation_.timeline().add(host_.name(), "hung");
-        // The worker may not have run since the last resume().
-        if (!is_hung()) ++signs_while_busy_;
-        hung_since_ = std::min(hung_since_, host_.clock->monotonic());
+        lag_ = {};
+        begin_hang();
+    });
+}
+
+void Process::lag(Nanos time) {
+    when_idle([this, time] {
+        if (has_fault()) return;
+        simulation_.timeline().add(host_.name(),
+                                   "is busy, and runs its component every " + format_time(time));
+        lag_ = time;
+        lags_until_ = simulation_.now();
     });
 }
 
 void Process::resume() {
     when_idle([this] {
-        if (has_ended() || may_run_component()) return;
+        if (has_ended() || !has_fault()) return;
         simulation_.timeline().add(host_.name(), "resumed");
         paused_ = false;
-        hung_since_ = base::never;
-        for (Worker* worker : workers_) worker->wake();
+        lag_ = {};
+        end_hang();
     });
+}
+
+void Process::begin_hang() {
+    // The worker may not have run since the last end_hang().
+    if (!is_hung()) ++signs_while_busy_;
+    hung_since_ = std::min(hung_since_, host_.clock->monotonic());
+}
+
+void Process::end_hang() {
+    hung_since_ = base::never;
+    for (Worker* worker : workers_) worker->wake();
 }
 
 void Process::begin_shutdown() {
     resume();
     simulation_.timeline().add(host_.name(), "is shutting down");
+    is_stopping_ = true;
     run_as_component([this] { destroy_components(); });
     for (const auto& group : internals().groups()) (void)coordinator_->stop_group(*group);
     hung_since_ = host_.clock->monotonic();
@@ -150,6 +194,7 @@ void Process::end(const std::string& how, bool silently) {
     internals().crash(ended_);
     // Deferred actions no longer need to wait, but must not run inside this call.
     if (!deferred_.empty()) simulation_.scheduler().after({}, [this] { run_deferred(); });
+    for (auto& action : std::exchange(at_end_, {})) when_ended(std::move(action));
 }
 
 bool Process::release() {

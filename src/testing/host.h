@@ -74,6 +74,10 @@ public:
     /// Calls `action` now if the process is not busy or has ended, and otherwise as soon as it is
     /// no longer busy.
     void when_idle(std::function<void()> action);
+    /// Calls `action` in a later step, once the process has ended.
+    void when_ended(std::function<void()> action);
+    /// Makes the next serve() call Simulation::on_commit.
+    void report_commit() { has_new_commit_ = true; }
     /// Implements io::Mailbox::component_silent_since().
     Nanos silent_since() const;
     /// Returns a number that changes whenever the busy component has called the library. The calls
@@ -84,11 +88,16 @@ public:
     bool has_ended() const { return ended_ != nullptr; }
     bool is_paused() const { return paused_; }
     bool is_hung() const { return hung_since_ != base::never; }
-    /// These three take effect when_idle(), so a process is never suspended inside a call.
+    /// Returns whether the process has ended, or is paused, hung, lagging or shutting down.
+    bool has_fault() const { return !may_run_component() || lag_ > Nanos(0) || is_stopping_; }
+    /// These four take effect when_idle(), so a process is never suspended inside a call.
     void pause();
     void hang();
+    /// Until resume(), hangs the component for `time` after each serve(), as other work would.
+    void lag(Nanos time);
     void resume();
-    /// Destroys the components, asks all groups to stop, and runs no more component code.
+    /// Destroys the components, asks all groups to stop, and runs no more component code. serve()
+    /// ends the process when its groups have stopped.
     void begin_shutdown();
     /// Ends the process. `how`, such as "crashed", goes into the error message for later calls.
     /// With `silently`, its peers get no notification.
@@ -133,6 +142,9 @@ private:
     void check_not_suspended();
     void schedule(std::size_t task);
     void run_deferred();
+    void run_component();
+    void begin_hang();
+    void end_hang();
     void destroy_components();
     group::Woken block(const std::function<bool()>& is_ready, Nanos deadline);
 
@@ -143,6 +155,10 @@ private:
     bool releasing_ = false;              ///< true while the destructors of an ended process run
     bool paused_ = false;
     Nanos hung_since_ = base::never;
+    Nanos lag_{};         ///< the argument of lag(), or 0 if the process is not lagging
+    Nanos lags_until_{};  ///< when a lagging component runs next, in the cluster's time
+    bool is_stopping_ = false;
+    bool has_new_commit_ = false;
     int depth_ = 0;  ///< the number of nested run_as_component() calls
     /// When the component's thread last left dispatch(), if it is busy and not waiting there.
     Nanos busy_since_ = base::never;
@@ -153,6 +169,7 @@ private:
     std::deque<Task> tasks_;
     std::vector<Kept> kept_;
     std::vector<std::function<void()>> deferred_;  ///< by when_idle()
+    std::vector<std::function<void()>> at_end_;    ///< by when_ended()
     std::unique_ptr<Coordinator> coordinator_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "testing/faults.h"
@@ -15,11 +16,21 @@ using namespace std::chrono_literals;
 
 namespace {
 
+/// A long hang outlasts the 10 s after which a silent leader hands over, and the hand-over itself.
+constexpr Nanos shortest_long_hang = 11s;
+constexpr Nanos longest_long_hang = 15s;
+/// A long hang counts towards FaultOptions::at_once, so frequent ones would displace other faults.
+constexpr Nanos between_long_hangs = 30s;
+
 /// One random schedule of faults. Scheduled actions refer to it weakly, so it ends with its owner.
 class RandomFaults : public std::enable_shared_from_this<RandomFaults> {
 public:
-    RandomFaults(Simulation& simulation, const testing::FaultOptions& options)
-        : simulation_(simulation), options_(options), random_(simulation.random().next()) {
+    /// The caller runs the cluster until `ends_at`.
+    RandomFaults(Simulation& simulation, const testing::FaultOptions& options, Nanos ends_at)
+        : simulation_(simulation),
+          options_(options),
+          ends_at_(ends_at),
+          random_(simulation.random().next()) {
         // Partitions count twice, because they have three shapes.
         const std::pair<bool, Inject> kinds[] = {
             {options.partitions, &RandomFaults::partition},
@@ -29,7 +40,12 @@ public:
             {options.hangs, &RandomFaults::hang},
             {options.crashes, &RandomFaults::crash},
             {options.clock_drift, &RandomFaults::drift},
-            {options.leader_transfers, &RandomFaults::transfer}};
+            {options.leader_transfers, &RandomFaults::transfer},
+            {options.hangs && options.long_hangs, &RandomFaults::hang_for_long},
+            {options.hangs && options.busy_components, &RandomFaults::make_busy},
+            {options.crashes && options.stops, &RandomFaults::stop},
+            {options.crashes && options.crashes_after_commit, &RandomFaults::await_commit},
+            {options.clock_steps, &RandomFaults::step_clock}};
         for (const auto& [enabled, inject] : kinds) {
             if (enabled) kinds_.push_back(inject);
         }
@@ -39,10 +55,11 @@ public:
         if (kinds_.empty() || simulation_.hosts().empty()) return;
         after(random_.between(1ns, 2 * options_.interval), [](RandomFaults& self) {
             self.schedule_next();
-            if (self.active_.size() < self.options_.at_once) self.inject();
+            if (self.may_inject()) self.inject();
         });
     }
     void end_all() {
+        simulation_.on_commit = nullptr;
         while (!active_.empty()) end(active_.begin()->first);
     }
 
@@ -51,6 +68,8 @@ private:
     struct Fault {
         Undo undo = {};              ///< empty if the fault needs no ending, or is not possible now
         Process* process = nullptr;  ///< set if the fault begins only when this process is idle
+        bool counts_from_exit = false;       ///< the duration begins only when `process` has ended
+        std::optional<Nanos> duration = {};  ///< if not set, it is at most FaultOptions::longest
     };
     using Inject = Fault (RandomFaults::*)();
 
@@ -59,19 +78,27 @@ private:
             if (const auto self = weak.lock()) action(*self);
         });
     }
-    void inject() {
-        auto [undo, process] = (this->*kinds_[random_.below(kinds_.size())])();
-        if (!undo) return;
-        active_[++injected_] = std::move(undo);
+    bool may_inject() const { return active_.size() < options_.at_once; }
+    void inject() { activate((this->*kinds_[random_.below(kinds_.size())])()); }
+    /// Counts `fault` as active, and schedules its end.
+    void activate(Fault fault) {
+        if (!fault.undo) return;
+        active_[++injected_] = std::move(fault.undo);
         // Half of the faults are short, because races happen around the timeouts.
         const Nanos longest = random_.one_in(2) ? options_.longest : options_.longest / 8;
-        const Nanos duration = random_.between(0ns, longest);
-        const auto schedule_end = [weak = weak_from_this(), duration, fault = injected_] {
+        const Nanos duration = fault.duration.value_or(random_.between(0ns, longest));
+        const auto schedule_end = [weak = weak_from_this(), duration, number = injected_] {
             if (const auto faults = weak.lock()) {
-                faults->after(duration, [fault](RandomFaults& self) { self.end(fault); });
+                faults->after(duration, [number](RandomFaults& self) { self.end(number); });
             }
         };
-        process != nullptr ? process->when_idle(schedule_end) : schedule_end();
+        if (fault.process == nullptr) {
+            schedule_end();
+        } else if (fault.counts_from_exit) {
+            fault.process->when_ended(schedule_end);
+        } else {
+            fault.process->when_idle(schedule_end);
+        }
     }
     void end(std::uint64_t fault) {
         if (const auto active = active_.extract(fault)) active.mapped()();
@@ -92,8 +119,7 @@ private:
     /// Returns null if the chosen process has a fault already.
     Process* pick_process() {
         Process& process = *pick_host().process;
-        const bool unavailable = process.has_ended() || process.is_paused() || process.is_hung();
-        return unavailable ? nullptr : &process;
+        return process.has_fault() ? nullptr : &process;
     }
 
     Fault partition() {
@@ -134,9 +160,43 @@ private:
     }
     Fault pause() { return stall(&Process::pause); }
     Fault hang() { return stall(&Process::hang); }
-    Fault crash() {
+    Fault hang_for_long() {
+        const Nanos duration = random_.between(shortest_long_hang, longest_long_hang);
+        const Nanos now = simulation_.now();
+        if (now < next_long_hang_ || now + duration > ends_at_) return {};
+        Fault fault = hang();
+        if (!fault.undo) return {};
+        next_long_hang_ = now + between_long_hangs;
+        fault.process->when_idle([process = fault.process, duration] {
+            if (process->has_ended()) return;
+            process->simulation().timeline().add(process->host().name(),
+                                                 "stays hung for " + format_time(duration));
+        });
+        fault.duration = duration;
+        return fault;
+    }
+    Fault make_busy() {
         Process* const process = pick_process();
-        if (process == nullptr || !process->host().program) return {};
+        if (process == nullptr) return {};
+        process->lag(random_.between(10ms, 500ms));
+        return {[process] { process->resume(); }, process};
+    }
+
+    /// Returns the ending of a fault that ends `process`.
+    static Undo restart(Process* process) {
+        return [process] {
+            process->when_idle([process] {
+                Simulation& simulation = process->simulation();
+                Host& host = process->host();
+                // A shutdown can still be in progress when run_with_faults() must return.
+                if (!process->has_ended()) simulation.end(host, "crashed");
+                if (!host.process->has_ended()) return;  // the test has restarted it
+                simulation.timeline().add(host.name(), "restarted");
+                simulation.start(host);
+            });
+        };
+    }
+    Fault kill(Process* process) {
         // Not inside a blocking call, because the component's code would continue after the crash.
         process->when_idle([process, cuts_power = random_.one_in(2)] {
             if (process->has_ended()) return;
@@ -144,16 +204,38 @@ private:
             cuts_power ? simulation.power_off(process->host())
                        : simulation.end(process->host(), "crashed");
         });
-        const auto restart = [process] {
-            process->when_idle([process] {
-                Host& host = process->host();
-                if (!host.process->has_ended()) return;  // the test has restarted it
-                process->simulation().timeline().add(host.name(), "restarted");
-                process->simulation().start(host);
-            });
-        };
-        return {restart, process};
+        return {restart(process), process};
     }
+    Fault crash() {
+        Process* const process = pick_process();
+        return process != nullptr && process->host().program ? kill(process) : Fault{};
+    }
+    Fault stop() {
+        Process* const process = pick_process();
+        if (process == nullptr || !process->host().program) return {};
+        process->when_idle([process] {
+            if (!process->has_ended()) process->begin_shutdown();
+        });
+        return {.undo = restart(process), .process = process, .counts_from_exit = true};
+    }
+    /// Crashes the next host whose request commits. A crash at a random time would almost never
+    /// fall between a commit and its completion. The fault is not active while it waits.
+    Fault await_commit() {
+        simulation_.on_commit = [weak = weak_from_this()](Process& process) {
+            if (const auto self = weak.lock()) self->crash_after_commit(process);
+        };
+        return {};
+    }
+    void crash_after_commit(Process& process) {
+        // A busy process could see the outcome before the crash begins.
+        if (!may_inject() || process.has_fault() || process.is_busy() || !process.host().program)
+            return;
+        simulation_.on_commit = nullptr;
+        simulation_.timeline().add(process.host().name(),
+                                   "committed a request, but will not run its completion");
+        activate(kill(&process));
+    }
+
     Fault drift() {
         Host& host = pick_host();
         if (host.clock->rate_error() != 0) return {};
@@ -165,11 +247,24 @@ private:
             }
         }
         simulation_.set_clock_drift(host, 0.99 * bound * (random_.unit() - 0.5));
-        const auto offset = [this, &host] { return host.clock->realtime() - simulation_.now(); };
+        // The offset excludes a step of the same clock, which has its own ending.
+        const auto offset = [this, &host] {
+            return host.clock->realtime() - simulation_.now() - (stepped_ == &host ? step_ : 0ns);
+        };
         return {[this, &host, offset, before = offset()] {
             simulation_.set_clock_drift(host, 0);
             host.clock->step_realtime(before - offset());  // as a time service would
         }};
+    }
+    Fault step_clock() {
+        if (stepped_ != nullptr) return {};
+        // The scales are those of an action's tolerance, of timeouts, and of a wrong time zone.
+        constexpr Nanos scales[] = {200ms, 10s, 2h};
+        stepped_ = &pick_host();
+        step_ = random_.between(1ms, scales[random_.below(std::size(scales))]);
+        if (random_.one_in(2)) step_ = -step_;
+        simulation_.step_clock(*stepped_, step_);
+        return {[this] { simulation_.step_clock(*std::exchange(stepped_, nullptr), -step_); }};
     }
     Fault transfer() {
         Worker* const leader = pick_leader();
@@ -183,18 +278,23 @@ private:
 
     Simulation& simulation_;
     const testing::FaultOptions options_;
+    const Nanos ends_at_;
     base::Random random_;
     std::vector<Inject> kinds_;
     std::map<std::uint64_t, Undo> active_;  ///< by the order of injection
     std::uint64_t injected_ = 0;
     bool degraded_ = false;
+    Nanos next_long_hang_{};   ///< the earliest start of another long hang
+    Host* stepped_ = nullptr;  ///< the only host whose wall clock is stepped now, by `step_`
+    Nanos step_{};
 };
 
 }  // namespace
 
 void run_with_faults(Simulation& simulation, Nanos time, Simulation::Condition invariant,
                      const testing::FaultOptions& options) {
-    const auto faults = std::make_shared<RandomFaults>(simulation, options);
+    const Nanos end = simulation.now() + time;
+    const auto faults = std::make_shared<RandomFaults>(simulation, options, end);
     faults->schedule_next();
     struct Checked {
         std::list<Simulation::Invariant>& all;
@@ -204,7 +304,7 @@ void run_with_faults(Simulation& simulation, Nanos time, Simulation::Condition i
     auto& all = simulation.invariants();
     const Checked checked{
         all, all.insert(all.end(), {"the invariant of run_with_faults()", std::move(invariant)})};
-    simulation.run([] { return false; }, simulation.now() + time);
+    simulation.run([] { return false; }, end);
     faults->end_all();
 }
 

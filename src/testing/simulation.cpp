@@ -87,6 +87,11 @@ void Simulation::set_clock_drift(Host& host, double rate) {
     for (Worker* each : host.process->workers()) each->wake();
 }
 
+void Simulation::step_clock(Host& host, Nanos by) {
+    timeline_.add(host.name(), "wall clock stepped by " + format_time(by));
+    host.clock->step_realtime(by);
+}
+
 // ---- groups and their workers ----
 
 std::uint32_t Simulation::number_of(const std::string& group) {

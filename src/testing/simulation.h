@@ -79,6 +79,10 @@ public:
     void end(Host& host, const std::string& how, bool silently = false);
     void power_off(Host& host);
     void set_clock_drift(Host& host, double rate);
+    void step_clock(Host& host, Nanos by);
+    /// If set, it is called after a request of the process has committed, before the process next
+    /// dispatches. It may end the process, and may reset itself.
+    std::function<void(Process&)> on_commit;
 
     // ---- groups and their workers ----
     /// Returns the names of all groups that were ever joined.

@@ -20,6 +20,11 @@ using namespace std::chrono_literals;
 /// The id of requests that the cluster makes itself. No component makes that many requests.
 constexpr RequestId cluster_request = RequestId{1} << 39;
 
+/// Returns whether `done` reports a write to the log, or the opening of a poll.
+bool is_commit(const RequestDone& done) {
+    return done.ok() && (done.index != 0 || done.poll != PollId{});
+}
+
 /// One end of an inproc socket that needs no thread and no descriptor.
 class MemorySocket final : public group::InprocSocket {
 public:
@@ -59,6 +64,8 @@ Worker::Mailbox::Mailbox(Worker& worker, const group::ComponentSide& component)
 bool Worker::Mailbox::accept(Event& event) {
     const auto* done = std::get_if<RequestDone>(&event);
     if (done != nullptr && done->request == cluster_request) return true;
+    if (done != nullptr && worker_.syncs_.erase(done->request) == 0 && is_commit(*done))
+        worker_.process_.report_commit();
     worker_.record(worker_.narrator_.describe(event));
     return InprocMailbox::accept(event);
 }
@@ -224,7 +231,10 @@ void Worker::turn() {
     mailbox_.woke_up();
     mailbox_.take(inputs_, loop_->has_backlog() ? 0 : io::max_inputs_per_turn);
     for (const io::TransportEvent& event : inputs_.arrived) simulation_.network().taken(event);
-    for (const io::Command& command : inputs_.commands) record(narrator_.describe(command));
+    for (const io::Command& command : inputs_.commands) {
+        record(narrator_.describe(command));
+        if (const auto* sync = std::get_if<io::Sync>(&command)) syncs_.insert(sync->request);
+    }
     loop_->turn(inputs_);
     inputs_.clear();
     mailbox_.flush();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "group/loop/group_loop.h"
@@ -82,6 +83,7 @@ private:
     std::unique_ptr<sim::SimDisk> disk_;      ///< null for a volatile member
     std::unique_ptr<group::GroupLoop> loop_;  ///< null before start() and after stop()
     MemberNarrator narrator_;
+    std::set<RequestId> syncs_;  ///< the open Sync requests, whose outcomes resemble a commit's
     io::Inputs inputs_;
     Nanos next_turn_ = base::never;  ///< in the cluster's time
 };

@@ -57,6 +57,30 @@ TEST(KitReplay, InjectsOnlyTheChosenFaults) {
     EXPECT_FALSE(contains(timeline, "restarted"));
 }
 
+TEST(KitReplay, ShowsEachOfTheseFaultsByDefaultAndNotIfItsOptionIsOff) {
+    struct Kind {
+        const char* line;
+        bool FaultOptions::*option;
+        bool FaultOptions::*wider_option;
+    };
+    const Kind kinds[] = {
+        {"stays hung for", &FaultOptions::long_hangs, &FaultOptions::hangs},
+        {"is busy", &FaultOptions::busy_components, &FaultOptions::hangs},
+        {"is shutting down", &FaultOptions::stops, &FaultOptions::crashes},
+        {"will not run its completion", &FaultOptions::crashes_after_commit,
+         &FaultOptions::crashes},
+        {"wall clock stepped", &FaultOptions::clock_steps, &FaultOptions::clock_steps}};
+    const std::string timeline = timeline_of(5);
+    for (const Kind& kind : kinds) {
+        EXPECT_TRUE(contains(timeline, kind.line));
+        for (const auto option : {kind.option, kind.wider_option}) {
+            FaultOptions faults{.interval = 300ms};
+            faults.*option = false;
+            EXPECT_FALSE(contains(timeline_of(5, faults), kind.line)) << kind.line;
+        }
+    }
+}
+
 TEST(KitReplay, EnvironmentOverridesTheSeed) {
     const std::string timeline = timeline_of(5);
     setenv("QUORATE_TEST_SEED", "5", 1);

@@ -111,6 +111,49 @@ def test_a_seed_gives_the_same_run_as_in_cpp():
     assert re.findall(r"(?ms)^```text\n(.*?)^```", GUIDE)[0] in str(raised.value)
 
 
+@pytest.mark.parametrize("option, line", [
+    ("long_hangs", "stays hung for"), ("busy_components", "is busy"), ("stops", "was stopped"),
+    ("crashes_after_commit", "will not run its completion"), ("clock_steps", "wall clock stepped")])
+def test_random_fault_occurs_by_default_and_can_be_turned_off(option: str, line: str) -> None:
+    def timeline(**faults: object) -> str:
+        with Cluster(seed=1) as cluster:
+            def program(host: quorate.Coordinator) -> quorate.Group:
+                group = host.join_group("feeder", "A")
+                cluster.every(host, 0.5, lambda: group.has_quorum() and group.send_ordered(b"x"))
+                return group
+
+            for _ in range(3):
+                cluster.add(program=program)
+            cluster.run_with_faults(60, lambda: True, interval=0.2, **faults)
+            assert len(cluster.components()) == 3
+            return cluster.timeline()
+
+    assert line in timeline()
+    assert line not in timeline(**{option: False})
+    with pytest.raises(TypeError, match=option):
+        timeline(**{option: "no"})
+
+
+def test_finalizer_can_wait_for_a_request_during_a_random_stop() -> None:
+    written = []
+
+    class Component:
+        def __init__(self, host: quorate.Coordinator) -> None:
+            self.group = host.join_group("feeder", "A")
+
+        def __del__(self) -> None:
+            try:
+                written.append(self.group.wait(self.group.send_ordered(b"stopping"), 1))
+            except quorate.Error:  # after a crash, or without a quorum
+                pass
+
+    with Cluster(seed=1) as cluster:
+        for _ in range(3):
+            cluster.add(program=Component)
+        cluster.run_with_faults(60, lambda: True, at_once=1, hangs=False, partitions=False)
+        assert 0 < len(written) <= cluster.timeline().count("is shutting down")
+
+
 @pytest.mark.parametrize("fault, end", [("isolate", "heal"), ("pause", "resume"), ("crash", "restart"),
                                         ("power_off", "restart"), ("stop", "restart")])
 def test_each_kind_of_leader_fault_causes_a_failover(cluster, fault, end):
