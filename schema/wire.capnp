@@ -586,6 +586,23 @@ struct Inspection {
   transfers @10 :List(TransferStatus);
   keyFile @11 :Text;            # the file that authorizes the client's key at this member
   attendance @12 :Attendance;   # null from 0.4.0
+  budgets @13 :List(BudgetStatus);
+}
+
+# See include/quorate/budget_status.h.
+struct BudgetStatus {
+  struct Holder {
+    name @0 :Text;
+    want @1 :UInt64;
+    share @2 :UInt64;
+    hung @3 :Bool;
+    gone @4 :Bool;
+  }
+  path @0 :Text;
+  total @1 :UInt64;
+  requestedTotal @2 :UInt64;
+  floor @3 :UInt64;
+  holders @4 :List(Holder);
 }
 
 # The planned members that take no part in the group.

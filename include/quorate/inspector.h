@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "quorate/budget_status.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/machine_status.h"
@@ -74,6 +75,7 @@ struct InspectedStatus {
     /// The absent, silent and refused members that the queried member has met since it started, sorted by name. There
     /// are more than `missing` if a surplus member was refused, or if it is unknown which of them a newcomer replaced.
     std::vector<MissingMember> missing_members = {};
+    std::vector<BudgetStatus> budgets = {};
 };
 struct InspectedElections {
     std::string group;

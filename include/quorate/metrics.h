@@ -16,6 +16,7 @@
 #include <vector>
 #include <optional>
 
+#include "quorate/budget_status.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/id.h"
@@ -150,6 +151,7 @@ struct GroupMetrics {
     std::uint32_t keys_differ = 0;               ///< the size of GroupStatus::keys_differ
     /// "starting", "ready", "active", "failed" or "maintenance"; empty if Group::set_ready() was never called.
     std::string program_state = {};
+    std::vector<BudgetStatus> budgets = {};
 };
 
 }  // namespace quorate

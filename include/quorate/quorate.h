@@ -4,6 +4,7 @@
 #pragma once
 
 #include "quorate/address.h"
+#include "quorate/budget_status.h"
 #include "quorate/bytes.h"
 #include "quorate/coordinator.h"
 #include "quorate/data_directory.h"

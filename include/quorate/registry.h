@@ -363,6 +363,7 @@ public:
     std::int64_t process_id() const;
 
 private:
+    friend class Budget;
     friend class Group;
     friend class Lock;
     friend struct RegistryAlone;

@@ -134,7 +134,8 @@ Result<InspectedStatus> Inspector::status() {
                            std::move(answer->response.transfers),
                            std::move(answer->response.key_file),
                            attendance.missing,
-                           std::move(missing)};
+                           std::move(missing),
+                           std::move(answer->response.budgets)};
 }
 
 Result<InspectedElections> Inspector::elections() {

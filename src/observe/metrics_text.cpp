@@ -259,6 +259,39 @@ void describe_state_machines(Describer& to) {
         [](const ReplicaStatus& replica) { return replica.lag_bytes; });
 }
 
+void describe_budgets(Describer& to) {
+    const auto per_budget = [&](const char* name, const char* help,
+                                std::uint64_t BudgetStatus::*field) {
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const BudgetStatus& budget : of.metrics.budgets)
+                            family.add(of, static_cast<double>(budget.*field), {{"budget", budget.path}});
+                    });
+    };
+    // Holders of one name share a series, as a restarted holder and its former process do.
+    const auto per_holder = [&](const char* name, const char* help, auto value) {
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const BudgetStatus& budget : of.metrics.budgets) {
+                            std::map<std::string, double> sums;
+                            for (const HolderStatus& holder : budget.holders)
+                                sums[holder.name] += static_cast<double>(value(holder));
+                            for (const auto& [holder, sum] : sums)
+                                family.add(of, sum, {{"budget", budget.path}, {"holder", holder}});
+                        }
+                    });
+    };
+    per_budget("budget_limit", "The budget's total in force.", &BudgetStatus::total);
+    per_budget("budget_requested_limit", "The total that was last set.",
+               &BudgetStatus::requested_total);
+    per_holder("budget_want", "The amount that the holder wants.",
+               [](const HolderStatus& holder) { return holder.gone ? 0 : holder.want; });
+    per_holder("budget_share", "The amount that is reserved for the holder.",
+               [](const HolderStatus& holder) { return holder.share; });
+    per_holder("budget_holder_hung", "1 if the holder does not follow changes of its share.",
+               [](const HolderStatus& holder) { return holder.hung; });
+}
+
 void describe_peers(Describer& to) {
     const auto label = [](const PeerMetrics& peer) {
         return FamilyBuilder::Labels{{"peer", peer.name}, {"id", peer.id.hex()}};
@@ -350,6 +383,7 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     describe_peers(describer);
     describe_network_paths(describer);
     describe_state_machines(describer);
+    describe_budgets(describer);
     describe_transfers(describer);
     return std::move(describer).finish();
 }

@@ -15,6 +15,7 @@
 #include "base/public_key.h"
 #include "base/recycling.h"
 #include "consensus/state_machine.h"
+#include "quorate/budget_status.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/machine_status.h"
@@ -438,6 +439,9 @@ struct Attendance {
     std::uint32_t missing = 0;
     std::vector<Absentee> known = {};
 };
+// These limits keep a status response within the size of a frame.
+inline constexpr std::size_t max_listed_budgets = 64;
+inline constexpr std::size_t max_listed_holders = 2000;  ///< of all budgets together
 struct Inspection {
     std::uint64_t nonce = 0;
     std::string name;  ///< of the member that answers; its id is the header's sender
@@ -450,6 +454,7 @@ struct Inspection {
     std::vector<TransferStatus> transfers = {};  ///< accompanies a GroupStatus
     std::string key_file = {};                   ///< accompanies a GroupStatus
     std::optional<Attendance> attendance = {};   ///< accompanies a GroupStatus, except from 0.4.0
+    std::vector<BudgetStatus> budgets = {};      ///< accompanies a GroupStatus
 };
 
 using Body =

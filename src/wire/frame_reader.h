@@ -69,6 +69,7 @@ private:
     Inspect inspect(capn::Inspect::Reader source) const;
     Inspection inspection(capn::Inspection::Reader source) const;
     GroupStatus status(capn::Status::Reader source) const;
+    static BudgetStatus budget_status(capn::BudgetStatus::Reader source);
     MachineStatus machine_status(capn::MachineStatus::Reader source) const;
     static PathStatus path_status(capn::PathStatus::Reader source);
     PollRecord poll_record(capn::PollRecord::Reader source) const;

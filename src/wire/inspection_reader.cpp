@@ -47,6 +47,9 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
             read.answer = status(source.getStatus());
             for (const auto each : source.getMachines())
                 read.machines.push_back(machine_status(each));
+            require(source.getBudgets().size() <= max_listed_budgets,
+                    "too many budgets in a status response");
+            for (const auto each : source.getBudgets()) read.budgets.push_back(budget_status(each));
             require(source.getPaths().size() <= limits_.members * max_endpoints_per_member,
                     "too many paths in a status response");
             for (const auto each : source.getPaths()) read.paths.push_back(path_status(each));
@@ -107,6 +110,18 @@ MachineStatus FrameReader::machine_status(capn::MachineStatus::Reader source) co
         read.replicas.push_back({some_id<MemberId>(each.getId()), required_name(each.getName()),
                                  each.getVersion(), each.getCurrent(), each.getLagBytes(),
                                  sentence(each.getProblem())});
+    }
+    return read;
+}
+
+BudgetStatus FrameReader::budget_status(capn::BudgetStatus::Reader source) {
+    BudgetStatus read{sentence(source.getPath()), source.getTotal(), source.getRequestedTotal(),
+                      source.getFloor()};
+    require(!read.path.empty(), "a budget without a path in a status response");
+    require(source.getHolders().size() <= max_listed_holders, "too many holders in a status response");
+    for (const auto each : source.getHolders()) {
+        read.holders.push_back({sentence(each.getName()), each.getWant(), each.getShare(),
+                                each.getHung(), each.getGone()});
     }
     return read;
 }

@@ -210,6 +210,25 @@ void write_machine_status(capn::MachineStatus::Builder to, const MachineStatus& 
     }
 }
 
+void write_budgets(capn::Inspection::Builder to, const std::vector<BudgetStatus>& budgets) {
+    auto list = to.initBudgets(count_of(budgets.size()));
+    for (unsigned i = 0; i < list.size(); ++i) {
+        list[i].setPath(as_text(budgets[i].path));
+        list[i].setTotal(budgets[i].total);
+        list[i].setRequestedTotal(budgets[i].requested_total);
+        list[i].setFloor(budgets[i].floor);
+        auto holders = list[i].initHolders(count_of(budgets[i].holders.size()));
+        for (unsigned k = 0; k < holders.size(); ++k) {
+            const HolderStatus& holder = budgets[i].holders[k];
+            holders[k].setName(as_text(holder.name));
+            holders[k].setWant(holder.want);
+            holders[k].setShare(holder.share);
+            holders[k].setHung(holder.hung);
+            holders[k].setGone(holder.gone);
+        }
+    }
+}
+
 void write_paths(capn::Inspection::Builder to, const std::vector<PathStatus>& paths) {
     auto list = to.initPaths(count_of(paths.size()));
     for (unsigned i = 0; i < list.size(); ++i) {
@@ -248,7 +267,7 @@ void write_transfers(capn::Inspection::Builder to, const std::vector<TransferSta
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    std::size_t words = 7 + words_of(inspection.datagram_problem) + words_of(inspection.key_file);
+    std::size_t words = 9 + words_of(inspection.datagram_problem) + words_of(inspection.key_file);
     if (inspection.attendance) {
         words += 3;
         for (const Absentee& each : inspection.attendance->known)
@@ -264,6 +283,10 @@ std::size_t inspection_words(const Inspection& inspection) {
             words += 6 + words_of(replica.name) + words_of(replica.problem);
         }
     }
+    for (const BudgetStatus& budget : inspection.budgets) {
+        words += 6 + words_of(budget.path);
+        for (const HolderStatus& holder : budget.holders) words += 4 + words_of(holder.name);
+    }
     return words + words_of(inspection.name) + std::visit(MeasureAnswer{}, inspection.answer);
 }
 
@@ -277,6 +300,7 @@ void write_inspection(capn::Inspection::Builder to, const Inspection& inspection
         to.setDatagramProblem(as_text(inspection.datagram_problem));
     if (!inspection.key_file.empty()) to.setKeyFile(as_text(inspection.key_file));
     if (inspection.attendance) write_attendance(to.initAttendance(), *inspection.attendance);
+    if (!inspection.budgets.empty()) write_budgets(to, inspection.budgets);
     if (inspection.machines.empty()) return;
     auto list = to.initMachines(count_of(inspection.machines.size()));
     for (unsigned i = 0; i < list.size(); ++i)

@@ -44,7 +44,7 @@ ALLOWED = {
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
 # The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
-ROOMS = [{"core", "lock_free", "memory"}, {"lease"}, {"reconfiguration"},
+ROOMS = [{"core", "lock_free", "memory", "budget"}, {"lease"}, {"reconfiguration"},
          {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}

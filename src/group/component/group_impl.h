@@ -192,6 +192,7 @@ public:
     GroupMetrics metrics() const { return published_.metrics(); }
     std::vector<ElectionRecord> elections() const { return *published_.elections(); }
     GroupSpec spec() const;
+    group::RegistryBackend::MemberFacts member_facts() const;
     MemberOptions options() const;  ///< of the latest join
     /// From the spec that it was joined with; size and timing may also be those agreed on since.
     std::optional<std::string> find_difference_in(GroupSpec spec) const;
@@ -350,7 +351,8 @@ private:
              [this](const std::string& part) { return platform_.complete_address(part); },
          .process_id = [this] { return platform_.process_id(); },
          .clock = host_clock(),
-         .wake_worker = [this] { wake_worker(); }}};
+         .wake_worker = [this] { wake_worker(); },
+         .member = [this] { return member_facts(); }}};
 };
 
 }  // namespace quorate

@@ -69,6 +69,15 @@ GroupSpec Group::Impl::spec() const {
     return spec;
 }
 
+group::RegistryBackend::MemberFacts Group::Impl::member_facts() const {
+    const auto status = published_.status();
+    const auto own = std::ranges::find(status->members, status->id, &MemberInfo::id);
+    const GroupSpec agreed = spec();
+    const std::scoped_lock lock(mutex_);
+    return {own != status->members.end() ? own->name : std::string(), agreed, options_.clock_drift,
+            status->incarnation, status->term};
+}
+
 // The lock-free queries use impl_ directly, because impl() allocates when it is first called in a
 // forked child.
 std::optional<FencingToken> Group::fencing_token() const {

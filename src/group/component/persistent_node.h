@@ -52,6 +52,7 @@ public:
 
     void want();
     void drop();
+    bool is_wanted() const { return wanted_; }
     void set(std::string data);
     /// Compares the desired state with the current tree and session, and sends the next request if
     /// one is needed.

@@ -36,6 +36,15 @@ public:
 };
 
 struct RegistryBackend {
+    /// What a Budget needs to know of its member.
+    struct MemberFacts {
+        std::string name;
+        GroupSpec spec;
+        double clock_drift = 0;
+        IncarnationId incarnation;
+        std::uint64_t term = 0;
+    };
+
     Published& published;
     std::function<Request(std::vector<registry::Part>, Completion)> ask;
     std::function<Request(RequestId, Completion)> retry;
@@ -52,8 +61,9 @@ struct RegistryBackend {
     };
     std::function<base::Nanos()> elapsed = [clock = clock] { return clock.uptime(); };
     std::function<void()> wake_worker = [] {};
+    std::function<MemberFacts()> member = {};  ///< empty for a ZooKeeper ensemble
     bool open = true;
-    mutable std::uint64_t contenders = 0;  ///< the number of Locks created so far
+    mutable std::uint64_t contenders = 0;  ///< the number of Locks and Budgets created so far
 
     // Listeners that have asked to run even if the tree and the session are unchanged. With these
     // lists, a dispatch need not run all listeners, of which there may be many.
@@ -73,6 +83,13 @@ struct RegistryBackend {
         later.push_back(std::move(listener));
         later_at = std::min(later_at, at);
         published.look_later();
+    }
+    /// Like look_later(), for a listener that may call it many times between two runs.
+    void look_later_once(const std::weak_ptr<TreeListener>& listener, base::Nanos at) const {
+        std::erase_if(later, [&](const auto& other) {
+            return !other.owner_before(listener) && !listener.owner_before(other);
+        });
+        look_later(listener, at);
     }
     bool usable() const { return open && !is_defunct(); }
     /// Returns the version of the tree that the component currently reads.

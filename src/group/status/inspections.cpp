@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "consensus/machine_status.h"
+#include "group/budget/status.h"
 #include "registry/pages.h"
 
 namespace quorate::group {
@@ -234,6 +235,7 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
             return status->quorum && member != status->members.end() && member->alive;
         };
         if (group_.machine) describe_machines(*group_.machine, response.machines, is_connected);
+        if (group_.machine) budget::describe_budgets(group_.machine->registry(), response.budgets);
         const GroupMetrics& metrics = context_.measurements.values();
         response.attendance = missing_.attendance();
         response.paths = metrics.paths;

@@ -37,8 +37,10 @@ public:
     void show(std::uint64_t session, base::Nanos until) {
         if (session != session_.load()) {
             until_.store(base::long_ago.count());
+            last_until_.store(base::long_ago.count());
             session_.store(session);
         }
+        if (until != base::long_ago) last_until_.store(until.count());
         until_.store(until.count());
     }
 
@@ -48,6 +50,12 @@ public:
     base::Nanos until(std::uint64_t session) const {
         const base::Nanos until(until_.load());
         // Behind it: had another begun before, this would be seen here.
+        return session_.load() == session ? until : base::long_ago;
+    }
+
+    /// Like until(), but also returns the end of a lease that has expired in this session.
+    base::Nanos last_until(std::uint64_t session) const {
+        const base::Nanos until(last_until_.load());
         return session_.load() == session ? until : base::long_ago;
     }
 
@@ -61,6 +69,7 @@ private:
     std::atomic<std::uint64_t> session_{0};
     std::atomic<std::uint64_t> revoked_{0};
     std::atomic<std::int64_t> until_{base::long_ago.count()};
+    std::atomic<std::int64_t> last_until_{base::long_ago.count()};
 };
 
 /// The part of a GroupStatus that is read without a lock, and the lease that belongs to it.
