@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "apps/common/budget_output.h"
 #include "apps/common/clock_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/transfer_output.h"
@@ -218,6 +219,18 @@ void find_machine_problems(const std::vector<MachineStatus>& machines, Findings&
     }
 }
 
+void find_budget_problems(const std::vector<BudgetStatus>& budgets, Findings& findings) {
+    for (const BudgetStatus& budget : budgets) {
+        std::vector<std::string> hung;
+        for (const HolderStatus& holder : budget.holders) {
+            if (holder.hung) hung.push_back(as_text(holder.name));
+        }
+        if (hung.empty()) continue;
+        findings.warning(with_verb(hung, "does", "do") + " not follow the budget \"" +
+                         as_text(budget.path) + "\".");
+    }
+}
+
 /// `has_actor` is false in a standby group without an active program, whose leader never acts.
 void find_risks(const View& view, bool has_actor, Findings& findings) {
     const GroupStatus& status = view.status;
@@ -368,6 +381,8 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         if (const StatusSample* holder = best_of(samples, true)) {
             find_machine_problems(holder->response->machines, findings);
             now["machines"] = describe_machines(holder->response->machines);
+            find_budget_problems(holder->response->budgets, findings);
+            now["budgets"] = describe_budgets(holder->response->budgets);
         }
         for (const std::string& message : warnings) findings.warning(message);
         now.update({{"term", status.term},

@@ -8,6 +8,7 @@
 #include "apps/common/clock_output.h"
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
+#include "apps/common/budget_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/option_words.h"
 #include "apps/common/path_output.h"
@@ -236,6 +237,7 @@ Json describe_status(const InspectedStatus& inspected) {
               member.problem.empty() ? Json() : Json(translate_option_names(member.problem))}});
     }
     if (!inspected.machines.empty()) json["machines"] = describe_machines(inspected.machines);
+    if (!inspected.budgets.empty()) json["budgets"] = describe_budgets(inspected.budgets);
     json["leader_name"] = name_in(inspected.status.members, inspected.status.leader);
     if (!inspected.status.beacon_problem.empty()) {
         json["beacon_problem"] = inspected.status.beacon_problem;
@@ -333,6 +335,11 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
                  << judged(replica.current && replica.problem.empty(), readable_replica(replica))
                  << '\n';
         }
+    }
+    for (const BudgetStatus& budget : inspected.budgets) {
+        text << "budget       " << readable_budget(budget) << '\n';
+        for (const HolderStatus& holder : budget.holders)
+            text << "  holder     " << judged(!holder.hung, readable_holder(holder)) << '\n';
     }
     for (const TransferStatus& transfer : inspected.transfers)
         text << "transfer     " << readable_transfer(transfer) << '\n';
@@ -532,7 +539,7 @@ Json describe_data(const InspectedNode& node) {
 Json changes_between(const Json& before, const Json& now) {
     Json changes;
     for (const auto& [field, value] : now.items()) {
-        if (field == "commit_index" || field == "machines" || field == "paths") continue;
+        if (field == "commit_index" || field == "machines" || field == "budgets" || field == "paths") continue;
         const auto known = before.find(field);
         if (known == before.end() || *known != value) changes[field] = value;
     }

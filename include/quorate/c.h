@@ -42,6 +42,8 @@ typedef struct quorate_coordinator quorate_coordinator;
 typedef struct quorate_group quorate_group;
 /// A buffer of application state that the lease holder copies to the other members.
 typedef struct quorate_mirror quorate_mirror;
+/// This component's part in a limit that the group shares.
+typedef struct quorate_budget quorate_budget;
 /// This member's replica of a state machine.
 typedef struct quorate_replica quorate_replica;
 /// The buffer to which a state machine's callback writes its reply or snapshot.
@@ -502,6 +504,42 @@ int quorate_request_action_in(quorate_group* group, const void* topic, size_t si
 /// than quorate_poll_options.margin_ns remains until the action's scheduled time.
 /// Any thread; real-time.
 int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callback done, void* context);
+
+// ---- budgets ----
+
+/// The options of quorate_budget_create(). recipes/budget.h describes the fields. Later releases may append fields.
+typedef struct quorate_budget_options {
+    size_t struct_size;  ///< set it to sizeof(quorate_budget_options)
+    uint64_t total;      ///< the first value; afterwards the stored one applies
+    uint64_t floor;      ///< what a holder may always use, even if it is cut off
+    int64_t holders;     ///< how many floors are reserved; 0: the stored number, or at first the group's size
+    int64_t release_time_ns;  ///< how long a holder's device needs to follow a lower share
+    int64_t hold_time_ns;     ///< how long a share outlasts its session's lease; 0 selects the default
+} quorate_budget_options;
+typedef void (*quorate_budget_callback)(void* context, uint64_t held);
+
+/// Makes this component a holder of the budget at the registry path `path`. The holders' shares never sum to more
+/// than the total. The caller must destroy the budget, and may do so before or after destroying the coordinator.
+/// Dispatch thread; allocates.
+int quorate_budget_create(quorate_group* group, const char* path, const quorate_budget_options* options,
+                          quorate_budget** budget);
+/// Leaves the budget and frees the handle. Ignores NULL. Dispatch thread; allocates.
+void quorate_budget_destroy(quorate_budget* budget);
+/// Sets the amount that this holder wants, including its floor. Dispatch thread; allocates.
+int quorate_budget_want(quorate_budget* budget, uint64_t amount);
+/// Gets what this holder may use now. Call it in every cycle of the control loop. Any thread; lock-free.
+int quorate_budget_held(const quorate_budget* budget, uint64_t* held);
+/// Gets the total in force, which falls only once the lower limit holds. Any thread; lock-free.
+int quorate_budget_total(const quorate_budget* budget, uint64_t* total);
+/// Changes the total for all holders. Fails with QUORATE_BAD_ARGUMENT if `total` is below the sum of the floors.
+/// Dispatch thread; allocates.
+int quorate_budget_set_total(quorate_budget* budget, uint64_t total, quorate_callback done, void* context);
+/// Sets the handler for changes of the held amount, or removes it if `handler` is NULL. quorate_dispatch() first
+/// calls it with the current amount. Dispatch thread; allocates.
+int quorate_budget_on_change(quorate_budget* budget, quorate_budget_callback handler, void* context);
+/// Returns QUORATE_OK, or the reason why this holder cannot take part: for example, QUORATE_REFUSED if it is
+/// surplus. Dispatch thread; allocates.
+int quorate_budget_problem(const quorate_budget* budget);
 
 // ---- mirrors ----
 

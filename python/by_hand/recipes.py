@@ -12,6 +12,18 @@ class Lease(_Object):
         return f"<quorate.Lease with token {self.token()}, {self.left():.3f} s left>"
 
 
+class Budget(_Closing):
+    """Shares a hard limit, such as amperes or bandwidth, among the components of a group.
+
+    Each holder states what it wants with want(), and reads what it may use with held(), in every cycle of its control
+    loop. The holders' held() never sum to more than the total. Keyword arguments set the fields of BudgetOptions.
+    """
+
+    def __init__(self, registry: Registry, path: str, options: BudgetOptions | None = None, **fields: Any) -> None:
+        _native.Budget_Budget(self, registry, path, _with(BudgetOptions, options, fields))
+        self._group = registry._group
+
+
 class Queue(_Closing):
     def __init__(self, registry: Registry, path: str) -> None:
         _native.Queue_Queue(self, registry, path)

@@ -33,7 +33,7 @@ VALUES = {"Lease", "Node"}
 FAILURE_HANDLERS = {"on_refused": "handler", "on_error": "handler", "announce": "told", "finish": "done"}
 
 # Classes whose requests change the registry. Closing the Coordinator logs those that have failed or are outstanding.
-WRITERS = {"Registry", "Queue"}
+WRITERS = {"Registry", "Queue", "Budget"}
 
 # C++ names that are keywords in Python, and their replacements.
 RENAMED = {"await": "wait", "from": "from_"}
@@ -78,6 +78,8 @@ RUNS_MACHINES = {"Group::next_event"}
 
 # Functions that any thread may call in C++, besides those that is_for_any_thread() recognizes by their signature.
 THREAD_SAFE = {
+    "Budget::held",
+    "Budget::total",
     "Lock::held",
     "Mirror::info",
     "Mirror::is_current",

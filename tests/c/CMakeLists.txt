@@ -18,7 +18,7 @@ endfunction()
 c_test(keeps_its_abi ${CMAKE_CURRENT_SOURCE_DIR}/check_abi.py ${PROJECT_SOURCE_DIR}/include/quorate/c.h $<TARGET_FILE:quorate::c>)
 
 # Each program lists its tests as RUN(name).
-foreach(source IN ITEMS arguments_test.c group_test.c state_test.c exceptions_test.cpp)
+foreach(source IN ITEMS arguments_test.c budget_test.c group_test.c state_test.c exceptions_test.cpp)
   cmake_path(GET source STEM program)
   c_program(c_${program} ${source})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})

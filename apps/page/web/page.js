@@ -4,6 +4,7 @@
 import {el, moment, show} from "./elements.js";
 import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
+import {budgets} from "./budgets.js";
 import {machines} from "./machines.js";
 import {paths} from "./paths.js";
 import {transfers} from "./transfers.js";
@@ -84,15 +85,17 @@ function speak(now) {
 
 function panels(now) {
   const isStandby = Boolean(now.standby);
-  // Renders or hides a panel. Empty panels are hidden when switch-overs or state machines need the space.
+  // Renders or hides a panel. Empty panels are hidden when switch-overs, budgets or state machines need the space.
   const panel = (id, isShown, view, ...facts) => {
     document.getElementById(id).parentNode.hidden = !isShown;
     part(id, view, ...facts);
   };
   const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
   const {votes: allVotes = [], actions: allActions = [], machines: allMachines = [], paths: allPaths = []} = now;
-  const hasRoom = !isStandby && allMachines.length === 0;
+  const allBudgets = now.budgets || [];
+  const hasRoom = !isStandby && allMachines.length === 0 && allBudgets.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
+  panel("budgets", allBudgets.length > 0, budgets, allBudgets);
   panel("machines", allMachines.length > 0, machines, allMachines);
   panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
   panel("elections", true, elections, now.elections || [], now.coordinated, now.leader && now.leader.id, now.updated_ms,

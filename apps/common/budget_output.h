@@ -1,0 +1,17 @@
+// Formats the status of budgets for `quorate status` and the page.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "quorate/budget_status.h"
+
+namespace quorate::apps {
+
+nlohmann::ordered_json describe_budgets(const std::vector<BudgetStatus>& budgets);
+/// Returns one line without the holders. It names those that delay a lower total.
+std::string readable_budget(const BudgetStatus& budget);
+std::string readable_holder(const HolderStatus& holder);
+
+}  // namespace quorate::apps
