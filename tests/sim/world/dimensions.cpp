@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 12> dimension_names = {{
+constexpr std::array<DimensionName, 13> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -32,6 +32,7 @@ constexpr std::array<DimensionName, 12> dimension_names = {{
     {&Dimensions::tie_breaker, "tie_breaker", 0},
     {&Dimensions::readiness, "readiness", 0},
     {&Dimensions::busy, "busy", 0},  // see draw_dimensions()
+    {&Dimensions::budget, "budget", 0},
 }};
 
 template <class Value>
@@ -268,6 +269,7 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     enable_standby_dimensions(standby_random, profile, allowed);
     base::Random busy_random(seed ^ 0xb5e7ULL);
     on.busy = busy_random.one_in(4) && allowed.busy && profile.spec.kind == Kind::coordinated;
+    on.budget = allowed.budget && profile.keeps_nodes && profile.spec.kind == Kind::coordinated;
     on.fleet &= !profile.outages;
     on.disks &= profile.spec.durable;
     if (profile.spec.kind != Kind::coordinated) on.clocks = on.components = false;

@@ -27,6 +27,7 @@ struct Dimensions {
     bool tie_breaker = false;
     bool readiness = false;
     bool busy = false;
+    bool budget = false;
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -47,7 +48,8 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .pair = true,
                                                .tie_breaker = true,
                                                .readiness = true,
-                                               .busy = true};
+                                               .busy = true,
+                                               .budget = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);

@@ -40,6 +40,15 @@ Keeper::Keeper(World& world, Process& process)
           .is_defunct = [] { return false; },
           .monotonic = [&clock = process.clock] { return clock.now().monotonic; },
           .elapsed = [&clock = process.clock] { return clock.now().elapsed; },
+          .member =
+              [this, &process] {
+                  const GroupStatus& status = process.mailbox.status();
+                  GroupSpec spec = world_.profile().spec;
+                  spec.timing = status.timing.value_or(spec.timing);
+                  return group::RegistryBackend::MemberFacts{process.label(), spec,
+                                                             world_.profile().member.clock_drift,
+                                                             status.incarnation, status.term};
+              },
       }),
       presence_(registry_.keep({.path = "/here/n" + std::to_string(process.node),
                                 .lifetime = registry::Lifetime::ephemeral,
@@ -51,6 +60,18 @@ Keeper::Keeper(World& world, Process& process)
     lock_.on_lost([this] { holds_ = false; });
     begin_views();
     presence_->want();
+    if (!world.profile().dimensions.budget) return;
+    // A short hold_time leaves the checker little slack.
+    const Timing& timing = world.profile().spec.timing;
+    budget_.emplace(registry_.handle(), "/budget",
+                    BudgetOptions{.total = 100, .holders = 1000, .hold_time = timing.election_max});
+}
+
+void Keeper::vary_budget(base::Random& random) {
+    if (!budget_) return;
+    budget_->want(random.below(80));
+    if (random.one_in(10))
+        (void)budget_->set_total(50 + random.below(100), [](const RequestDone&) {});
 }
 
 Request Keeper::ask(io::Command command, Completion done) {
@@ -81,6 +102,11 @@ void Keeper::look() {
     const registry::Tree& tree = process->mailbox.registry();
     const bool other = !(published_.registry().newest() == tree);
     if (other && published_.show_registry(tree)) published_.set_news();
+    look_at_session();
+}
+
+void Keeper::look_at_session() {
+    const Process* process = world_.find(life_);
     const std::uint64_t session = process->mailbox.session();
     const Nanos until = process->mailbox.session_until();
     group::PublishedSession& shown = published_.session();
@@ -98,6 +124,8 @@ bool Keeper::is_reading() const {
 }
 
 void Keeper::turned() {
+    // Budget::held() reads the session even while the component does not dispatch.
+    if (budget_ && world_.find(life_) != nullptr) look_at_session();
     if (!is_reading()) return;
     look();
     if (published_.take_look_later()) follow_later(10ms);

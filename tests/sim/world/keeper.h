@@ -14,6 +14,7 @@
 
 #include "group/component/registry_impl.h"
 #include "quorate/lock.h"
+#include "quorate/recipes/budget.h"
 #include "tests/sim/rules/told_view.h"
 #include "tests/sim/world/world.h"
 
@@ -38,6 +39,9 @@ public:
     void contend();
     /// Writes the guarded node if this component holds the lock (written_by_holder.h).
     void write();
+    /// Changes the wish, and sometimes the total, if this component holds a budget.
+    void vary_budget(base::Random& random);
+    const std::optional<Budget>& budget() const { return budget_; }
     /// Returns a description of how this component's presence node or lock differs from the
     /// requested state, or nullopt if neither does.
     std::optional<std::string> what_is_missing() const;
@@ -49,6 +53,7 @@ private:
     void written(RequestId request, const RequestDone& done);
     bool is_reading() const;
     void look();
+    void look_at_session();
     void begin_views();
     void expect_all_was_told();
     void follow_later(Nanos pause);
@@ -65,6 +70,7 @@ private:
     const std::shared_ptr<const group::RegistryBackend> backend_ = registry_.backend();
     const std::shared_ptr<group::PersistentNode> presence_;
     Lock lock_;
+    std::optional<Budget> budget_;  ///< only with the dimension `budget`
     bool contends_ = false;
     bool holds_ = false;  ///< true between the lock's on_granted() and its loss or release
     ToldView children_;

@@ -6,6 +6,7 @@
 #include "tests/sim/rules/answers_match.h"
 #include "tests/sim/rules/locks_held.h"
 #include "tests/sim/rules/sender_order.h"
+#include "tests/sim/rules/shares_fit.h"
 
 namespace quorate::sim {
 
@@ -45,6 +46,7 @@ void Workload::ask(Process& process) {
     if (keeper != keepers_.end()) {
         if (world_.profile().writes_under_lock) keeper->second->write();
         keeper->second->contend();
+        keeper->second->vary_budget(random_);
     } else {
         world_.submit(process, contend(process));
     }
@@ -53,6 +55,13 @@ void Workload::ask(Process& process) {
 void Workload::turned(Process& process) {
     const auto keeper = keepers_.find(process.life);
     if (keeper != keepers_.end()) keeper->second->turned();
+    if (!world_.profile().dimensions.budget) return;
+    SharesFit shares(world_.profile().across_incarnations());
+    for (const Process* each : world_.processes()) {
+        if (const auto holder = keepers_.find(each->life); holder != keepers_.end())
+            shares.add(each->mailbox.status().incarnation, *holder->second->budget());
+    }
+    shares.check();
 }
 
 std::optional<std::string> Workload::what_is_missing() {
