@@ -32,6 +32,7 @@ void measure_state_transfer(const Profile& profile, const Report& report);
 /// These two are parts of measure_state_transfer().
 void measure_thin_links(const Profile& profile, const Report& report);
 void measure_checkpoints(const Profile& profile, const Report& report);
+void measure_budget(const Profile& profile, const Report& report);
 void measure_mirror(const Profile& profile, const Report& report);
 void measure_registry_set(const Profile& profile, const Report& report);
 void measure_registry_get(const Profile& profile, const Report& report);

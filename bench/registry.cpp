@@ -81,6 +81,7 @@ constexpr Measurement all_measurements[] = {
      measure_state_transfer},
     {"mirror", "a 4 KiB mirror at 1 kHz: call times, memory growth and lag after 100 leader kills",
      measure_mirror},
+    {"budget", "a budget: held(), the grant of a free amount, and the bytes of one changed wish", measure_budget},
     {"registry-set", "registry writes with 1 and 64 outstanding, 3 members", measure_registry_set},
     {"registry-get", "latency of an in-process registry read", measure_registry_get},
     {"registry-transaction", "latency of a transaction that changes 10 registry nodes",
