@@ -50,7 +50,8 @@ void Process::serve() {
     run_deferred();
     if (is_stopping_ && workers_.empty() && !has_ended()) simulation_.end(host_, "was stopped");
     if (lag_ > Nanos(0) && !paused_ && simulation_.now() >= lags_until_) end_hang();
-    if (!may_run_component()) return;
+    // The end of an overlapping fault may have resumed a process that is shutting down.
+    if (!may_run_component() || is_stopping_) return;
     run_component();
     if (lag_ > Nanos(0) && !has_ended()) {
         begin_hang();
