@@ -603,6 +603,7 @@ struct BudgetStatus {
   requestedTotal @2 :UInt64;
   floor @3 :UInt64;
   holders @4 :List(Holder);
+  floors @5 :UInt32;
 }
 
 # The planned members that take no part in the group.

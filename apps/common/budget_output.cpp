@@ -19,14 +19,15 @@ nlohmann::ordered_json describe_budgets(const std::vector<BudgetStatus>& budgets
                        {"total", budget.total},
                        {"requested_total", budget.requested_total},
                        {"floor", budget.floor},
+                       {"floors", budget.floors},
                        {"holders", std::move(holders)}});
     }
     return all;
 }
 
 std::string readable_budget(const BudgetStatus& budget) {
-    std::string text = budget.path + ": total " + std::to_string(budget.total) + ", floor " +
-                       std::to_string(budget.floor);
+    std::string text = budget.path + ": total " + std::to_string(budget.total) + ", " +
+                       std::to_string(budget.floors) + " floors of " + std::to_string(budget.floor);
     if (budget.requested_total == budget.total) return text;
     text += ", falling to " + std::to_string(budget.requested_total);
     const char* separator = ", delayed by ";

@@ -24,6 +24,7 @@ struct BudgetStatus {
     /// The last argument of Budget::set_total(). It is below `total` until the holders have given up enough.
     std::uint64_t requested_total = 0;
     std::uint64_t floor = 0;
+    std::uint32_t floors = 0;  ///< how many floors are reserved; a higher BudgetOptions::holders counts once they are free
     std::vector<HolderStatus> holders = {};  ///< oldest first
 };
 

@@ -116,7 +116,7 @@ MachineStatus FrameReader::machine_status(capn::MachineStatus::Reader source) co
 
 BudgetStatus FrameReader::budget_status(capn::BudgetStatus::Reader source) {
     BudgetStatus read{sentence(source.getPath()), source.getTotal(), source.getRequestedTotal(),
-                      source.getFloor()};
+                      source.getFloor(), source.getFloors()};
     require(!read.path.empty(), "a budget without a path in a status response");
     require(source.getHolders().size() <= max_listed_holders, "too many holders in a status response");
     for (const auto each : source.getHolders()) {

@@ -217,6 +217,7 @@ void write_budgets(capn::Inspection::Builder to, const std::vector<BudgetStatus>
         list[i].setTotal(budgets[i].total);
         list[i].setRequestedTotal(budgets[i].requested_total);
         list[i].setFloor(budgets[i].floor);
+        list[i].setFloors(budgets[i].floors);
         auto holders = list[i].initHolders(count_of(budgets[i].holders.size()));
         for (unsigned k = 0; k < holders.size(); ++k) {
             const HolderStatus& holder = budgets[i].holders[k];
@@ -284,7 +285,7 @@ std::size_t inspection_words(const Inspection& inspection) {
         }
     }
     for (const BudgetStatus& budget : inspection.budgets) {
-        words += 6 + words_of(budget.path);
+        words += 7 + words_of(budget.path);
         for (const HolderStatus& holder : budget.holders) words += 4 + words_of(holder.name);
     }
     return words + words_of(inspection.name) + std::visit(MeasureAnswer{}, inspection.answer);

@@ -8,6 +8,7 @@
 #include <numeric>
 #include <random>
 
+#include "quorate/lock.h"
 #include "quorate/testing.h"
 
 namespace quorate::testing {
@@ -178,6 +179,53 @@ TEST_P(Budgets, StayWithinTheTotalIfTheirNodesAreRemoved) {
     ASSERT_TRUE(reaches({10, 10, 10}, 100ms));
     EXPECT_GE(until_change(at(0)), hold_time + release_time);
     EXPECT_TRUE(reaches({10, 55, 55}));
+}
+
+TEST_P(Budgets, StopAHungHolderWhoseNodeIsRemovedAlthoughItHoldsALock) {
+    start({80, 0, 0});
+    Lock lock(at(0).group.registry(), "/lock");
+    lock.acquire();
+    ASSERT_TRUE(cluster->run_until([&] { return lock.held(); }));
+    lead(1);
+    cluster->hang(at(0).host);
+    Registry& registry = at(1).group.registry();
+    for (const Node& record : registry.find("/feed").children()) {
+        if (!record.data().ends_with("name=c0")) continue;
+        for (const Node& node : registry.find("/feed").children()) {
+            if (record.name() == "share-" + std::to_string(node.created_at()))
+                registry.remove("/feed/" + std::string(node.name()));
+        }
+    }
+    at(1).feed.want(80);
+    EXPECT_TRUE(reaches({10, 10, 80}));
+    EXPECT_TRUE(lock.held());
+}
+
+TEST_P(Budgets, OpenAlthoughTheWishChangesBeforeEveryDispatch) {
+    spec.size = 1;
+    Coordinator& host = add(50);
+    std::uint64_t wish = 0;
+    cluster->set_dispatcher(host, [&] {
+        at(0).feed.want(200 + ++wish);
+        host.dispatch();
+    });
+    EXPECT_TRUE(reaches({100}));
+}
+
+TEST_P(Budgets, GiveANewHolderNoFloorThatAHungOneStillUses) {
+    start({80, 0, 0});
+    lead(1);
+    cluster->hang(at(0).host);
+    options.holders = 4;
+    at(1).feed = Budget(at(1).group.registry(), "/feed", options);
+    cluster->run_for(10s);
+    EXPECT_EQ(at(1).group.metrics().budgets.at(0).floors, 3U);
+    cluster->resume(at(0).host);
+    ASSERT_TRUE(
+        cluster->run_until([&] { return at(1).group.metrics().budgets.at(0).floors == 4; }));
+    add(0, Role::observer);
+    cluster->run_for(10s);
+    EXPECT_EQ(shares(), (Amounts{10, 10, 10, 70}));
 }
 
 TEST_P(Budgets, ShareTheRestFairlyBesideAHungHolder) {

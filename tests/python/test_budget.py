@@ -42,7 +42,7 @@ def test_the_status_the_metrics_and_the_page_name_a_hung_holder(plant):
 
     command, member = os.environ["QUORATE"], f"--connect={healthy.status().endpoint}"
     status = subprocess.check_output([command, "status", member], text=True)
-    assert "/feed: total 100, floor 10, falling to 50, delayed by anna" in status
+    assert "/feed: total 100, 2 floors of 10, falling to 50, delayed by anna" in status
     assert "anna: share 80, wants 80, hung" in status
     (budget,) = json.loads(subprocess.check_output([command, "status", "--json", member]))["budgets"]
     assert (budget["total"], budget["requested_total"], len(budget["holders"])) == (100, 50, 2)

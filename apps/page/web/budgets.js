@@ -7,9 +7,9 @@ function holder({name, want, share, hung, gone}) {
 }
 
 export function budgets(all) {
-  return all.map(({path, total, requested_total: requested, floor, holders}) => el(
+  return all.map(({path, total, requested_total: requested, floor, floors, holders}) => el(
     "div.entry", {"data-key": path},
     el("p", el("bdi.name", path), " ",
-       el("span.aside", `total ${total}${requested < total ? `, falling to ${requested}` : ""} · floor ${floor}`)),
+       el("span.aside", `total ${total}${requested < total ? `, falling to ${requested}` : ""} · ${floors} floors of ${floor}`)),
     holders.map(holder)));
 }

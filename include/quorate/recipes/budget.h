@@ -6,7 +6,7 @@
 //   charger.set_limit(feed.held());  // in every cycle
 //
 // At every instant, the holders' held() sum to at most the total in force. The conditions are those of locks
-// (docs/concepts/guarantees.md), and that at most `holders` holders run, all with the same `floor`.
+// (docs/concepts/guarantees.md), and that at most `holders` holders run, all with the same `floor` and times.
 //
 // No library can lower a device whose controller has died. The device must fall to its floor by itself when
 // commands stop, and `release_time` must cover that.
@@ -27,14 +27,14 @@ namespace [[gnu::visibility("default")]] quorate {
 
 /// The first holder stores these values. A later holder must state the same `floor` and times.
 struct BudgetOptions {
-    std::uint64_t total = 0;  ///< the first value; afterwards the stored one applies
+    std::uint64_t total = 0;  ///< the first value, which must cover the floors; afterwards the stored one applies
     std::uint64_t floor = 0;  ///< what a holder may always use, even if it is cut off
     /// How many floors are reserved. 0 selects the stored number, or at first Group::spec().size. A number above
-    /// the stored one replaces it.
+    /// the stored one replaces it. Raise it before you start a further holder, which has its floor at once.
     std::uint32_t holders = 0;
     Duration release_time = {};  ///< how long a holder's device needs to follow a lower share; at most 1 h
-    /// How long a share outlasts its session's lease; at most 1 h. 0 selects the stored time, or at first
-    /// peer_timeout + 2 * election_max, which bridges a change of leader.
+    /// How long a share outlasts its session's lease; at most 1 h. 0 selects peer_timeout + 2 * election_max
+    /// as of the budget's creation, which bridges a change of leader.
     Duration hold_time = {};
 };
 

@@ -32,6 +32,7 @@ std::optional<Terms> read_terms(std::string_view text) {
         !take_number(text, "release_ns=", release_ns) || !take_number(text, "hold_ns=", hold_ns) ||
         std::cmp_greater(std::max(release_ns, hold_ns), max_time.count()))
         return std::nullopt;
+    terms.is_default_hold = text.starts_with("default");
     terms.release_time = base::Nanos(release_ns);
     terms.hold_time = base::Nanos(hold_ns);
     return terms;
@@ -91,8 +92,10 @@ State read_state(const registry::Node* node) {
         return child != nullptr ? registry::view(child->data) : std::string_view();
     };
     state.terms = read_terms(data_of(state.terms_node));
+    if (state.terms) state.limit.holders = state.terms->holders;
     if (std::string_view text = data_of(state.limit_node);
-        take_number(text, "total=", state.limit.total))
+        take_number(text, "total=", state.limit.total) &&
+        take_number(text, "holders=", state.limit.holders))
         state.limit.opened_in = rest_after(text, "opened_in=");
     if (std::string_view text = data_of(state.total_node);
         !take_number(text, "", state.total) || !text.empty())
@@ -106,11 +109,13 @@ State read_state(const registry::Node* node) {
 std::string text_of(const Terms& terms) {
     return "floor=" + std::to_string(terms.floor) + " holders=" + std::to_string(terms.holders) +
            " release_ns=" + std::to_string(terms.release_time.count()) +
-           " hold_ns=" + std::to_string(terms.hold_time.count());
+           " hold_ns=" + std::to_string(terms.hold_time.count()) +
+           (terms.is_default_hold ? " default" : "");
 }
 
 std::string text_of(const Limit& limit) {
-    return "total=" + std::to_string(limit.total) + " opened_in=" + std::string(limit.opened_in);
+    return "total=" + std::to_string(limit.total) + " holders=" + std::to_string(limit.holders) +
+           " opened_in=" + std::string(limit.opened_in);
 }
 
 std::string text_of(const Holder& holder) {

@@ -40,15 +40,18 @@ struct Terms {
     std::uint32_t holders = 0;
     base::Nanos release_time{};
     base::Nanos hold_time{};
+    bool is_default_hold = false;  ///< true if `hold_time` was derived from the group's timing
 
     Amount floors() const {
         return holders != 0 && floor > max_amount / holders ? max_amount : floor * holders;
     }
 };
 
-/// The total in force, which the holders maintain.
+/// The values in force, which the holders maintain. They follow the requested ones once all claims
+/// fit those.
 struct Limit {
     Amount total = 0;
+    std::uint32_t holders = 0;
     /// The incarnation (as hex) in which all shares of earlier ones are known to have ended.
     std::string_view opened_in = {};
 };

@@ -25,7 +25,8 @@ void OwnClaim::expire(base::Nanos now) {
 }
 
 Amount OwnClaim::due_claim(const Holder& own, Amount fair, Amount next) const {
-    if (fair >= own.claim) return next;
+    // A holder that is too slow to follow each step would otherwise be marked as hung again.
+    if (fair >= own.claim) return own.is_hung ? fair : next;
     Amount used = fair;
     for (const Release& release : releases_) used = std::max(used, release.share);
     return std::min(used, own.claim);

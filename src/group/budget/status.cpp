@@ -24,15 +24,13 @@ void assign_printable(std::string& to, std::string_view text) {
 
 void describe_holders(const State& state, std::size_t most, std::vector<HolderStatus>& holders) {
     std::size_t count = 0;
-    std::uint32_t present = 0;
     for (const Holder& holder : state.holders) {
-        const bool is_surplus = holder.is_present && ++present > state.terms->holders;
         if (!holder.version || count == most) continue;
         if (count == holders.size()) holders.emplace_back();
         HolderStatus& status = holders[count++];
         assign_printable(status.name, holder.name);
         status.want = holder.want;
-        status.share = is_surplus ? 0 : sum_of(state.terms->floor, holder.claim);
+        status.share = sum_of(state.terms->floor, holder.claim);
         status.hung = holder.is_hung && holder.is_present;
         status.gone = !holder.is_present;
     }
@@ -63,6 +61,7 @@ void describe_budgets(const registry::Registry& registry, std::vector<BudgetStat
         status.total = std::max(state.total, state.limit.total);
         status.requested_total = state.total;
         status.floor = state.terms->floor;
+        status.floors = state.limit.holders;
         describe_holders(state, wire::max_listed_holders - listed_holders, status.holders);
         listed_holders += status.holders.size();
     }

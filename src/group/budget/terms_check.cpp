@@ -16,6 +16,16 @@ std::string milliseconds_of(base::Nanos time) {
 }
 }  // namespace
 
+base::Nanos time_to_recover(const Timing& timing) {
+    return std::min<base::Nanos>(timing.peer_timeout + 2 * timing.election_max, max_time);
+}
+
+Terms terms_of(const BudgetOptions& options, const GroupSpec& spec) {
+    const bool is_default_hold = options.hold_time == Duration{};
+    return {options.floor, options.holders != 0 ? options.holders : spec.size, options.release_time,
+            is_default_hold ? time_to_recover(spec.timing) : options.hold_time, is_default_hold};
+}
+
 std::optional<Error> check_options(const std::string& path, const BudgetOptions& options) {
     if (auto problem = registry::find_problem_in_path(path)) return problem;
     if (path == "/") return refusal(path, "the root cannot be a budget: use a path such as /feed");
@@ -32,28 +42,27 @@ std::optional<Error> check_floors(const std::string& path, const Terms& terms, A
                              std::to_string(terms.floor) + " each");
 }
 
-std::optional<Error> check_stored(const std::string& path, const BudgetOptions& options,
-                                  const State& state) {
+std::optional<Error> check_stored(const std::string& path, const Terms& own, const State& state) {
     if (!state.terms)
         return refusal(path, "the node \"terms\" holds other data: choose another path");
-    const auto contradiction = [&](const std::string& field, const std::string& own,
+    const auto contradiction = [&](const std::string& field, const std::string& stated,
                                    const std::string& stored) {
-        return refusal(path, field + " is " + own + ", but the stored value is " + stored +
+        return refusal(path, field + " is " + stated + ", but the stored value is " + stored +
                                  ": use that, or stop all holders and remove the budget's node");
     };
-    Terms terms = *state.terms;
-    if (options.floor != terms.floor)
-        return contradiction("floor", std::to_string(options.floor), std::to_string(terms.floor));
-    if (options.release_time != terms.release_time) {
-        return contradiction("release_time", milliseconds_of(options.release_time),
+    const Terms& terms = *state.terms;
+    if (own.floor != terms.floor)
+        return contradiction("floor", std::to_string(own.floor), std::to_string(terms.floor));
+    if (own.release_time != terms.release_time) {
+        return contradiction("release_time", milliseconds_of(own.release_time),
                              milliseconds_of(terms.release_time));
     }
-    if (options.hold_time != Duration{} && options.hold_time != terms.hold_time) {
-        return contradiction("hold_time", milliseconds_of(options.hold_time),
+    // The default changes with the group's timing, which must not exclude a restarted holder.
+    if (!(own.is_default_hold && terms.is_default_hold) && own.hold_time != terms.hold_time) {
+        return contradiction("hold_time", milliseconds_of(own.hold_time),
                              milliseconds_of(terms.hold_time));
     }
-    terms.holders = std::max(terms.holders, options.holders);
-    return state.is_complete() ? check_floors(path, terms, state.total) : std::nullopt;
+    return std::nullopt;
 }
 
 }  // namespace quorate::group::budget

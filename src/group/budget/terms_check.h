@@ -1,4 +1,4 @@
-// Checks a holder's BudgetOptions, by themselves and against the stored terms. Each function
+// Checks a holder's BudgetOptions, by themselves and against the stored terms. Each check
 // returns an error that names the budget and the next step, or nullopt.
 #pragma once
 
@@ -10,11 +10,15 @@
 
 namespace quorate::group::budget {
 
+/// Returns a time within which a group replaces a failed leader and evicts a failed member.
+base::Nanos time_to_recover(const Timing& timing);
+/// Returns the terms that a first holder stores.
+Terms terms_of(const BudgetOptions& options, const GroupSpec& spec);
+
 std::optional<Error> check_options(const std::string& path, const BudgetOptions& options);
 /// Checks that `total` covers the floors of `terms`.
 std::optional<Error> check_floors(const std::string& path, const Terms& terms, Amount total);
-/// Requires State::terms_node.
-std::optional<Error> check_stored(const std::string& path, const BudgetOptions& options,
-                                  const State& state);
+/// Requires State::terms_node. `own` is the result of terms_of().
+std::optional<Error> check_stored(const std::string& path, const Terms& own, const State& state);
 
 }  // namespace quorate::group::budget

@@ -17,6 +17,8 @@ bool has_come(base::Nanos time, const Upkeep::Moment& moment, Upkeep::Duties& du
 }  // namespace
 
 void Upkeep::observe(State& state, const Moment& moment) {
+    // The other holders have timed this holder's former claim, and may have freed it long ago.
+    if (token_ != moment.token) seen_.erase(std::exchange(token_, moment.token));
     for (const Holder& holder : state.holders) {
         Seen& seen = seen_[holder.token];
         if (!holder.is_present)
@@ -84,10 +86,10 @@ void Upkeep::update_limit(const std::string& path, const State& state, const Mom
         if (moment.is_confirmed) opens_at_ = std::min(opens_at_, moment.now + moment.until_free);
         if (!has_come(opens_at_, moment, duties)) return;
     }
-    const bool holds =
-        state.total >= state.limit.total || state.claimed() <= state.total - state.terms->floors();
-    const Limit next{holds ? state.total : state.limit.total, moment.incarnation};
-    if (is_open && next.total == state.limit.total) return;
+    const bool fits = state.claimed() <= state.total - state.terms->floors();
+    const Limit next{fits ? state.total : std::max(state.total, state.limit.total),
+                     fits ? state.terms->holders : state.limit.holders, moment.incarnation};
+    if (is_open && next.total == state.limit.total && next.holders == state.limit.holders) return;
     duties.due.emplace_back(
         registry::Check{child_path(path, total_name), state.total_node->version});
     duties.due.emplace_back(registry::Set{child_path(path, limit_name), Payload(text_of(next)),

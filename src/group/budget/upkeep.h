@@ -23,7 +23,7 @@ public:
         std::string incarnation;    ///< as in Limit::opened_in
         std::uint64_t token = 0;    ///< this holder's
         bool is_confirmed = false;  ///< true while its session's lease is valid
-        base::Nanos until_free{};   ///< hold_time + release_time, with a margin for clock drift
+        base::Nanos until_free{};   ///< how long a share and its release may outlast a lock node
         base::Nanos patience{};     ///< how late a holder may be before it counts as hung
         base::Nanos stagger{};      ///< the delay between two holders' attempts at the same duty
     };
@@ -50,6 +50,7 @@ private:
     void update_limit(const std::string& path, const State& state, const Moment& moment,
                       Duties& duties);
 
+    std::uint64_t token_ = 0;             ///< this holder's, as of the last observe()
     std::map<std::uint64_t, Seen> seen_;  ///< by token
     /// This holder's token and the limit node's created_at, to which `opens_at_` applies.
     std::pair<std::uint64_t, std::uint64_t> opening_;

@@ -19,13 +19,6 @@ namespace quorate {
 
 namespace budget = group::budget;
 
-namespace {
-/// Returns a time within which a group replaces a failed leader and evicts a failed member.
-base::Nanos time_to_recover(const Timing& timing) {
-    return std::min<base::Nanos>(timing.peer_timeout + 2 * timing.election_max, budget::max_time);
-}
-}  // namespace
-
 class QUORATE_HIDDEN Budget::Impl final : public group::TreeListener,
                                           public std::enable_shared_from_this<Budget::Impl> {
 public:
@@ -33,22 +26,22 @@ public:
         : path_(std::move(path)),
           options_(options),
           backend_(registry.backend()),
-          node_(registry.keep({.path = budget::child_path(path_, budget::holder_prefix) +
-                                       std::to_string(++backend_->contenders) + "-",
-                               .lifetime = registry::Lifetime::lock,
-                               .numbered = true,
-                               .make_parents = true},
-                              [this](const PartDone& done) {
-                                  if (done.error) node_->drop();  // evaluate() tries again
-                                  note_outcome(done.error);
-                              })),
+          node_(registry.keep(
+              {.path = budget::child_path(path_, budget::holder_prefix) + unique_name() + "-",
+               .lifetime = registry::Lifetime::lock,
+               .numbered = true,
+               .make_parents = true},
+              [this](const PartDone& done) {
+                  if (done.error) node_->drop();  // evaluate() tries again
+                  note_outcome(done.error);
+              })),
           requested_total_(options.total),
           total_(options.total) {}
 
     void begin();
     void end() {
         has_ended_ = true;
-        share_ = 0;
+        identify(nullptr);
         node_->drop();
     }
     std::size_t recheck() override;
@@ -70,6 +63,12 @@ public:
 private:
     using Facts = group::RegistryBackend::MemberFacts;
 
+    /// Sequence numbers begin again if the registry loses the budget, so they alone could give
+    /// this holder's former path to another holder.
+    std::string unique_name() const {
+        const MemberId member = backend_->usable() ? backend_->published.summary().id : MemberId{};
+        return MemberId{member.high, ++backend_->contenders}.hex();
+    }
     void schedule() {
         if (backend_->usable() && !std::exchange(is_scheduled_, true))
             backend_->recheck(weak_from_this());
@@ -96,6 +95,8 @@ private:
     /// restores them if the registry loses the budget.
     budget::Terms terms_;
     budget::Amount requested_total_;
+    /// The highest number of holders that was stated or stored. A reset may lose the stored one.
+    std::uint32_t most_holders_ = options_.holders;
     bool has_read_terms_ = false;
     bool knows_total_ = false;
     budget::Amount want_ = 0;
@@ -105,7 +106,8 @@ private:
     base::Nanos surplus_at_ = base::never;  ///< when a holder beyond the limit becomes surplus
     std::uint64_t surplus_term_ = 0;        ///< the term in which that wait began
     bool is_writing_ = false;
-    base::Nanos write_at_{};  ///< the earliest time of the next write
+    bool wrote_record_last_ = false;  ///< lets duties alternate with wishes that always change
+    base::Nanos write_at_{};          ///< the earliest time of the next write
     bool is_scheduled_ = false;
     bool has_ended_ = false;
     std::function<void(std::uint64_t)> handler_;
@@ -119,6 +121,9 @@ private:
     std::atomic<std::uint64_t> session_{0};
     std::atomic<std::uint64_t> token_{0};
     std::atomic<base::Nanos> hold_time_{};
+    /// The last token whose node the worker has found removed.
+    const std::shared_ptr<std::atomic<std::uint64_t>> removed_ =
+        std::make_shared<std::atomic<std::uint64_t>>(0);
 };
 
 void Budget::Impl::begin() {
@@ -145,7 +150,7 @@ budget::Amount Budget::Impl::held() const {
     const std::uint64_t token = token_;
     const budget::Amount share = share_;
     const group::PublishedSession& shown = backend_->session();
-    if (share == 0 || token <= shown.revoked()) return floor_;
+    if (share == 0 || token <= shown.revoked() || token == *removed_) return floor_;
     // Read the clock last, so that a preemption cannot make an expired share look valid.
     const base::Nanos until = shown.last_until(session);
     return backend_->elapsed() - hold_time_.load() < until ? floor_ + share : floor_.load();
@@ -153,10 +158,9 @@ budget::Amount Budget::Impl::held() const {
 
 std::optional<Error> Budget::Impl::problem() const {
     if (misfit_ || !is_surplus_) return misfit_ ? misfit_ : refusal_;
-    return Error{ErrorCode::refused,
-                 "budget " + path_ + ": this holder is surplus, because all " +
-                     std::to_string(terms_.holders) +
-                     " floors are taken: stop another holder, or raise `holders`"};
+    return Error{ErrorCode::refused, "budget " + path_ +
+                                         ": this holder is surplus, because all reserved floors "
+                                         "are taken: stop another holder, or raise `holders`"};
 }
 
 Request Budget::Impl::set_total(budget::Amount total, Completion done) {
@@ -165,11 +169,17 @@ Request Budget::Impl::set_total(budget::Amount total, Completion done) {
     if (misfit_) return *misfit_;
     if (auto problem = budget::check_floors(path_, terms_, total)) return *problem;
     // A member's requests apply in order, so these nodes exist in time.
-    auto missing = missing_nodes(budget::read_state(backend_->tree().find(path_)));
+    const budget::State state = budget::read_state(backend_->tree().find(path_));
+    auto missing = missing_nodes(state);
     if (!missing.empty()) (void)backend_->ask(std::move(missing), [](const RequestDone&) {});
-    return backend_->ask({registry::Set{budget::child_path(path_, budget::total_name),
-                                        Payload(std::to_string(total))}},
-                         std::move(done));
+    std::vector<registry::Part> parts{registry::Set{budget::child_path(path_, budget::total_name),
+                                                    Payload(std::to_string(total))}};
+    if (state.terms_node != nullptr) {
+        // Another holder may be reserving more floors than `total` covers.
+        parts.emplace_back(registry::Check{budget::child_path(path_, budget::terms_name),
+                                           state.terms_node->version});
+    }
+    return backend_->ask(std::move(parts), std::move(done));
 }
 
 std::size_t Budget::Impl::recheck() {
@@ -222,17 +232,23 @@ void Budget::Impl::evaluate(const Facts& facts) {
 void Budget::Impl::read_terms(const budget::State& state, const Facts& facts) {
     std::optional<Error> problem = backend_->never();
     if (!problem) problem = budget::check_options(path_, options_);
-    if (problem || state.terms_node != nullptr) {
-        misfit_ = problem ? problem : budget::check_stored(path_, options_, state);
-        has_read_terms_ |= !problem;
-        if (!misfit_) terms_ = *state.terms;
+    const budget::Terms own = budget::terms_of(options_, facts.spec);
+    if (problem) {
+        misfit_ = problem;
+    } else if (state.terms_node != nullptr) {
+        has_read_terms_ = true;
+        misfit_ = budget::check_stored(path_, own, state);
+        if (!misfit_ && state.is_complete() && options_.holders > state.terms->holders)
+            misfit_ = budget::check_floors(path_, own, state.total);
+        if (!misfit_) {
+            terms_ = *state.terms;
+            most_holders_ = std::max(most_holders_, terms_.holders);
+        }
     } else if (!has_read_terms_) {
         // Once it has read terms, a holder that contradicts them never stores its own instead.
-        terms_ = {options_.floor, options_.holders != 0 ? options_.holders : facts.spec.size,
-                  options_.release_time,
-                  options_.hold_time != Duration{} ? options_.hold_time
-                                                   : time_to_recover(facts.spec.timing)};
-        misfit_ = budget::check_floors(path_, terms_, options_.total);
+        terms_ = own;
+        const bool awaits_total = options_.total == 0 && backend_->session().session() == 0;
+        misfit_ = awaits_total ? std::nullopt : budget::check_floors(path_, own, options_.total);
     }
     if (!state.is_complete()) return;
     requested_total_ = state.total;
@@ -251,6 +267,7 @@ void Budget::Impl::identify(const registry::Node* own) {
     hold_time_ = terms_.hold_time;
     token_ = token;
     session_ = own != nullptr ? own->session : 0;
+    if (backend_->usable()) backend_->published.guard({node_->path(), token, removed_});
 }
 
 void Budget::Impl::take_part(budget::State& state, const Facts& facts) {
@@ -260,7 +277,10 @@ void Budget::Impl::take_part(budget::State& state, const Facts& facts) {
         .incarnation = facts.incarnation.hex(),
         .token = token_,
         .is_confirmed = now < backend_->session().until(session_),
-        .until_free = base::longer_than(terms_.hold_time + terms_.release_time, facts.clock_drift),
+        // A session's lease may outlast a lock node that a client has removed.
+        .until_free = base::longer_than(
+            facts.spec.timing.election_min + terms_.hold_time + terms_.release_time,
+            facts.clock_drift),
         .patience = facts.spec.timing.peer_timeout,
         .stagger = facts.spec.timing.heartbeat};
     // The worker does not wake the component when hold_time ends.
@@ -291,23 +311,27 @@ void Budget::Impl::take_part(budget::State& state, const Facts& facts) {
     // A new version also cancels a lower claim whose outcome is unknown.
     const bool is_current = stored.version && !stored.is_hung && stored.want == own.want &&
                             stored.claim == own.claim && claim_.sure_claim(stored) == own.claim;
-    const bool reserves_more = options_.holders > terms_.holders;
+    budget::Terms raised = terms_;
+    raised.holders = most_holders_;
+    const bool reserves_more = raised.holders > terms_.holders && raised.floors() <= state.total;
     if ((is_current && !reserves_more && duties.due.empty()) || !may_write()) return;
 
     // A request may be delayed into a later session or incarnation, where it must have no effect.
     std::vector<registry::Part> parts{registry::Check{node_->path()}};
     if (reserves_more) {
-        budget::Terms terms = terms_;
-        terms.holders = options_.holders;
+        parts.emplace_back(registry::Check{budget::child_path(path_, budget::total_name),
+                                           state.total_node->version});
         parts.emplace_back(registry::Set{budget::child_path(path_, budget::terms_name),
-                                         Payload(text_of(terms)), state.terms_node->version});
-    } else if (!is_current) {
+                                         Payload(text_of(raised)), state.terms_node->version});
+    } else if (!is_current && (duties.due.empty() || !wrote_record_last_)) {
+        wrote_record_last_ = true;
         const std::string path = budget::record_path(path_, own.token);
         claim_.note_write(stored, own.claim);
         parts.push_back(stored.version ? registry::Part(registry::Set{path, Payload(text_of(own)),
                                                                       *stored.version})
                                        : registry::Create{path, Payload(text_of(own))});
     } else {
+        wrote_record_last_ = false;
         parts.insert(parts.end(), duties.due.begin(), duties.due.end());
     }
     write(std::move(parts));
@@ -324,15 +348,14 @@ void Budget::Impl::check_surplus(const budget::State& state, const Facts& facts,
         if (holder.is_present && holder.token < token_) ++ahead;
     }
     if (is_surplus_) {
-        // The floor must be free, whether another holder has left it or it was newly reserved.
-        is_surplus_ = ahead + gone >= terms_.holders ||
-                      state.claimed() > std::max(state.total, state.limit.total) - terms_.floors();
+        // A holder that is gone may still use its floor.
+        is_surplus_ = ahead + gone >= state.limit.holders;
         return;
     }
     if (std::exchange(surplus_term_, facts.term) != facts.term) surplus_at_ = base::never;
     const base::Nanos now = backend_->elapsed();
-    surplus_at_ = ahead >= terms_.holders && is_confirmed
-                      ? std::min(surplus_at_, now + time_to_recover(facts.spec.timing))
+    surplus_at_ = ahead >= state.limit.holders && is_confirmed
+                      ? std::min(surplus_at_, now + budget::time_to_recover(facts.spec.timing))
                       : base::never;
     is_surplus_ = now >= surplus_at_;
     if (is_surplus_) surplus_at_ = base::never;
@@ -349,7 +372,8 @@ std::vector<registry::Part> Budget::Impl::missing_nodes(const budget::State& sta
     };
     add(state.terms_node, budget::terms_name, text_of(terms_));
     add(state.total_node, budget::total_name, std::to_string(requested_total_));
-    add(state.limit_node, budget::limit_name, text_of(budget::Limit{requested_total_}));
+    add(state.limit_node, budget::limit_name,
+        text_of(budget::Limit{requested_total_, terms_.holders}));
     return parts;
 }
 

@@ -97,6 +97,13 @@ private:
     std::vector<std::shared_ptr<const void>> values_;
 };
 
+/// A registry node whose removal must take effect even while the component does not dispatch.
+struct GuardedNode {
+    std::string path;
+    std::uint64_t created_at = 0;
+    std::shared_ptr<std::atomic<std::uint64_t>> removed;  ///< receives `created_at`
+};
+
 class Published {
 public:
     /// `calls` must outlive this object. It may be null if no worker watches the component.
@@ -149,12 +156,25 @@ public:
         // Behind the showing: of a component that says something else meanwhile, this sees the new
         // paths, or the component finds the new tree when it has said them.
         watched_paths_.follow();
+        guarded_.follow();
+        for (const GuardedNode& each : guarded_.now()) {
+            const registry::Node* node = tree.find(each.path);
+            if (node == nullptr || node->created_at != each.created_at) *each.removed = each.created_at;
+        }
         const std::vector<std::string>& paths = watched_paths_.now();
         return std::any_of(paths.begin(), paths.end(),
                            [&](const std::string& path) { return former.differs_at(path, tree); });
     }
     /// The component's.
     void watch(const std::vector<std::string>& paths) { watched_paths_.show(paths); }
+    /// Makes the worker report the removal of `node`, in place of the last node with the same
+    /// `removed`. A `created_at` of 0 ends the reports. Only the component may call it.
+    void guard(GuardedNode node) {
+        std::vector<GuardedNode> all = guarded_.newest();
+        std::erase_if(all, [&](const GuardedNode& each) { return each.removed == node.removed; });
+        if (node.created_at != 0) all.push_back(std::move(node));
+        guarded_.show(all);
+    }
     /// Whether the component wants to be woken when the session changes.
     bool is_watched() const { return watched_.load(std::memory_order_relaxed); }
     void set_watched(bool watched) { watched_.store(watched, std::memory_order_relaxed); }
@@ -246,6 +266,7 @@ private:
     ReturnedBatches returned_batches_;
     PublishedSession session_;
     SingleReaderValue<std::vector<std::string>> watched_paths_;
+    SingleReaderValue<std::vector<GuardedNode>> guarded_;
     std::atomic<std::int64_t> silent_since_{0};
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};
