@@ -59,6 +59,23 @@ def test_a_group_that_used_set_ready_returns_to_the_previous_release(tmp_path, e
         boot_in_turn(site, PREVIOUS, end)
 
 
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_a_budget_works_under_a_leader_of_the_previous_release_and_permits_a_rollback(tmp_path, end):
+    with Site(tmp_path, 3) as site:
+        for machine in site.machines:
+            machine.boot(PREVIOUS)
+        site.check()
+        leader = until(lambda: next((each for each in site.machines if each.ask("state")["leads"]), None))
+        holders = [each for each in site.machines if each is not leader]
+        for machine in holders:
+            machine.stop()
+            machine.boot()
+            site.check()
+        until(lambda: [each.ask("want 100") for each in holders] == [45, 45])
+        assert leader.ask("state")["leads"]
+        boot_in_turn(site, PREVIOUS, end)
+
+
 @pytest.mark.parametrize("options", [[{"pair": True}] * 2, [{}, {}, TIE_BREAKER]], ids=["pair", "tie_breaker"])
 @pytest.mark.parametrize("end", ["stop", "kill"])
 @pytest.mark.parametrize("founder", [PREVIOUS, CURRENT], ids=["updated", "founded_by_this_release"])

@@ -45,7 +45,7 @@ def add(item):
 def state():
     return {"current": replica.is_current(), "leads": group.am_leader(), "may_fail": group.status().may_fail,
             "common_version": replica.common_version(), "items": sorted(machine.items),
-            "nodes": sorted({node.name() for node in group.registry().find("/").children()} - {"quorate-run"})}
+            "nodes": sorted({node.name() for node in group.registry().find("/").children()} - {"quorate-run", "feed"})}
 
 
 def confirm():
@@ -60,6 +60,17 @@ def ready(answer):
 
 def level():
     return group.status().protocol_level
+
+
+budgets = []
+
+
+def want(amount):
+    """States a wish, and returns the present share. The first call makes this member a holder."""
+    if not budgets:
+        budgets.append(quorate.Budget(group.registry(), "/feed", total=100, floor=10, hold_time=2))
+    budgets[0].want(int(amount))
+    return budgets[0].held()
 
 
 def on_refused(event):
@@ -82,7 +93,8 @@ while True:
     if request == "stop":
         break
     try:
-        reply = {"add": add, "state": state, "confirm": confirm, "ready": ready, "level": level}[request](*arguments)
+        reply = {"add": add, "state": state, "confirm": confirm, "ready": ready, "level": level,
+                 "want": want}[request](*arguments)
     except quorate.Error as error:
         print(request, "failed:", error, flush=True)
         reply = False
