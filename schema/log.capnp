@@ -133,6 +133,8 @@ struct Command {
     openPollWithMinimum @21 :OpenPoll;
     # Raises the epoch of fencing tokens to this value, and the protocol level to 6.
     raiseEpoch @22 :UInt64;
+    # A poll on a command for a user state machine; requires protocol level 8. Witnesses do not get it.
+    propose @23 :Propose;
   }
 }
 
@@ -172,7 +174,9 @@ struct OrderedMessage {
   # The message is a command for a user state machine; requires protocol level 4. `sentNs` is then
   # the leader's time. `data` holds the length of the machine's name (1 byte), the name, zeros up to
   # a multiple of 8 bytes, and the command. From level 5, an empty name removes the machine whose
-  # name is the command.
+  # name is the command. From level 8, a '#' after the name marks a numbered command, which starts
+  # with its sequence number (8 bytes), the length of its source (2 bytes), the source, and zeros up
+  # to a multiple of 8 bytes. Both numbers are little-endian.
   forMachine @8 :Bool;
 }
 
@@ -229,7 +233,8 @@ struct ReplicaNote {
 }
 
 # Describes one replica's snapshot of a user state machine. A snapshot holds the user's state,
-# followed by the replies to recent commands (src/group/machines/recent_replies.h).
+# followed by the table of sources if there are any (src/group/machines/source_table.h), and the
+# replies to recent commands (src/group/machines/recent_replies.h).
 struct SnapshotReport {
   replica :group {
     high @0 :UInt64;
@@ -364,6 +369,14 @@ struct OpenPoll {
   absent @12 :UInt32;
 }
 
+struct Propose {
+  poll @0 :OpenPoll;       # its topic is the command; `minYes` and `absent` are valid
+  machine @1 :Text;
+  timestampNs @2 :Int64;   # the leader's time
+  settledBelow @3 :UInt64; # this field and the next are as in OrderedMessage
+  again @4 :Bool;
+}
+
 # A timestamp from the leader, as an interval: the clock reading, widened on both sides by the
 # clock's error bound. The interval is infinite if that bound is unknown.
 struct Stamp {
@@ -494,7 +507,8 @@ struct UserMachines {
 
 # The metadata of a user state machine (src/consensus/user_machines.h). Each of its command records
 # has five little-endian 64-bit words (index, the sender's high and low word, timestamp, and the
-# command's length), the command, and zeros up to a multiple of 8 bytes.
+# command's length), the command, and zeros up to a multiple of 8 bytes. From level 8, bit 63 of the
+# index marks a numbered command (OrderedMessage.forMachine).
 struct UserMachine {
   enum Phase { finished @0; abandoned @1; collecting @2; uploading @3; }
   name @0 :Data;
@@ -589,6 +603,16 @@ struct Poll {
   action @10 :ActionTerms;
   minYes @11 :UInt32;
   absent @12 :UInt32;
+  proposal @13 :Proposal;         # set if the topic is a command; requires protocol level 8
+}
+
+struct Proposal {
+  machine @0 :Text;
+  request @1 :UInt64;
+  timestampNs @2 :Int64;
+  # The machine versions of the command when the poll opened, as in UserMachine.
+  submitterVersion @3 :UInt32;
+  commonVersion @4 :UInt32;
 }
 
 struct Ballot {

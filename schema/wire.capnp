@@ -455,6 +455,7 @@ struct Proposal {
 struct ProposalReply {
   request @0 :UInt64;
   error @1 :ErrorCode;
+  reason @2 :Text;  # if not empty, the error message; 0.4.0 neither sets nor reads it
 }
 
 # Requests the leader's commit index (ReadIndex). The leader responds after a quorum has confirmed

@@ -168,6 +168,7 @@ Json describe(const VoteRequest& e) {
               {"kind", to_string(e.kind)},
               {"subject", to_string(e.subject)}};
     if (e.subject == Subject::action) json["at_ns"] = e.at.count();
+    if (!e.machine.empty()) json["machine"] = e.machine;
     json["timeout_ms"] = timeout.count();
     return json;
 }

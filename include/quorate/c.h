@@ -218,7 +218,8 @@ enum quorate_event_kind {
     /// The event queue has overflowed, and `count` events were dropped.
     QUORATE_EVENT_EVENTS_LOST = 24,
     /// `member` has opened the poll `id` on `topic`. Vote with quorate_send_vote(). If the poll is
-    /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
+    /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0. If the poll
+    /// is a proposal (quorate_replica_propose()), `text` names the state machine, and `topic` is the command.
     QUORATE_EVENT_VOTE_REQUEST = 25,
     /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `absent`, `index`
     /// and `count` (how many present members were entitled to vote). Also sets `request` and `error`
@@ -665,6 +666,20 @@ int quorate_replica_submit(quorate_replica* replica, const void* data, size_t si
 /// leader. Any thread; real-time.
 int quorate_replica_submit_as_leader(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
                                      void* context);
+/// Like quorate_replica_submit(), but applies the command with the number `sequence` (from 1) of
+/// `source` (1 to 256 bytes) only once, even across restarts. A repeated number succeeds without
+/// effect, and one that leaves a gap fails with QUORATE_REFUSED. Replicated::submit_once() has the
+/// details. Any thread; allocates.
+int quorate_replica_submit_once(quorate_replica* replica, const char* source, uint64_t sequence, const void* data,
+                                size_t size, quorate_callback done, void* context);
+/// Gets the last number of `source` that this replica has applied, or 0 if there is none. Call
+/// quorate_replica_sync() first to include all committed commands. Dispatch thread; real-time.
+int quorate_replica_last_sequence(const quorate_replica* replica, const char* source, uint64_t* sequence);
+/// Opens a poll on a command of at most 64 KiB, which every replica applies once if the outcome is
+/// yes. `done` gets the reply, or QUORATE_REFUSED after another outcome, and in both cases the poll's
+/// id in quorate_event.id. `options` may be NULL. Replicated::propose() has the details. Any thread; allocates.
+int quorate_replica_propose(quorate_replica* replica, const void* data, size_t size,
+                            const quorate_poll_options* options, quorate_callback done, void* context);
 /// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Take `request` from
 /// the event that reported that error. Any thread; real-time.
 int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_callback done, void* context);

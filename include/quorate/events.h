@@ -189,6 +189,9 @@ struct VoteRequest {
     MemberId requester;
     Duration at{};  ///< actions: the moment, as read on `clock`
     ActionClock clock = ActionClock::realtime;
+    /// Empty unless the poll is a proposal (Replicated::propose()). Then it names the state machine, and `topic` is
+    /// the command.
+    std::string machine = {};
 };
 /// `lost`: the incarnation was given up; or this member was given a state in place of the log, and so
 /// many polls have closed since that the group no longer keeps this one's result.
@@ -260,7 +263,7 @@ struct RequestDone {
     RequestId request = 0;
     std::optional<Error> error;
     std::uint64_t index = 0;  ///< send_ordered: place in the log
-    PollId poll;              ///< request_vote, request_action: the poll's id
+    PollId poll;              ///< request_vote, request_action, Replicated::propose(): the poll's id
     Payload data = {};        ///< ask: the answer; Replicated::submit(): the reply
     std::vector<PartDone> parts = {};  ///< registry: one for each part of the transaction, if it was decided
     bool ok() const { return !error.has_value(); }  ///< whether the request was done

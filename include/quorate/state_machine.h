@@ -39,11 +39,12 @@ namespace [[gnu::visibility("default")]] quorate {
 /// Describes a committed command. All replicas receive the same values.
 struct CommandInfo {
     /// The command's position in the group's log. It increases from command to command, with gaps,
-    /// and equals the submitter's RequestDone::index.
+    /// and equals the submitter's RequestDone::index. For a proposal, it is that of the deciding entry.
     std::uint64_t index = 0;
-    MemberId sender;  ///< the member that submitted the command
+    MemberId sender;  ///< the member that submitted or proposed the command
     /// The leader's CLOCK_REALTIME when it accepted the command, in nanoseconds since 1970. It can
-    /// decrease if that clock is set back, or if the next leader's clock is behind.
+    /// decrease if that clock is set back, or if the next leader's clock is behind. A proposal has the
+    /// time at which its poll opened, which may precede that of earlier commands.
     std::int64_t timestamp_ns = 0;
 };
 
@@ -123,7 +124,7 @@ struct ReplicatedOptions {
 /// name share one state. Not every member needs a replica. The machine works even if the leader has
 /// none.
 ///
-/// Any thread may call submit(), submit_as_leader(), retry(), sync(), remove(), is_current(), common_version() and
+/// Any thread may call the functions that return a Request, and is_current(), common_version() and
 /// confirm_update(). All other functions must be called on the component's thread. None of them blocks.
 class Replicated {
 public:
@@ -166,7 +167,39 @@ public:
     Request submit_as_leader(const Bytes& command, Completion done = {}) {
         return submit_as_leader(detail::view_of(command), std::move(done));
     }
-    /// Repeats a submit() that ended with unknown_outcome, like Group::retry(). The command is applied
+    /// Like submit(), but the command is applied once even if it is submitted again after a restart,
+    /// or by another member. `source` (1 to 256 bytes) and `sequence` (from 1) identify the command, so
+    /// the program must be able to reproduce them, for example from a meter's name and record number.
+    ///
+    /// The machine keeps the first and the last number of each source. The result depends on `sequence`:
+    /// - The last number plus one, or any number of a new source: the command is applied.
+    /// - The last number: the request completes with the same reply again, or with reply_lost if that
+    ///   exceeded 1 KiB. It fails with machine_failed again if apply() threw.
+    /// - An earlier number, down to the first: the request succeeds without effect and without a reply.
+    /// - Any other number: the request fails with `refused`.
+    ///
+    /// After unknown_outcome, call submit_once() again. A machine has at most 10,000 sources and
+    /// forgets none, so it refuses a further one.
+    ///
+    /// The first submit_once() or propose() raises the group to protocol level 8, which release 0.4.0
+    /// cannot join or read. While a member of 0.4.0 is present, both fail with `refused` instead.
+    Request submit_once(std::string source, std::uint64_t sequence, std::string command, Completion done = {});
+    /// Returns the last number of `source` that this replica has applied, or 0 if there is none. Call
+    /// sync() first to include all committed commands.
+    std::uint64_t last_sequence(std::string_view source) const;
+    /// Opens a vote on a command of at most 64 KiB. Members get a VoteRequest with the command as its
+    /// topic and with `machine` set, and answer with Group::send_vote(). If the outcome is yes, every
+    /// replica applies the command once, at the position of the decision in the log, even if this
+    /// member has died. Otherwise no replica applies it.
+    ///
+    /// The request completes within `options.timeout` plus 5 s. It succeeds with the reply in
+    /// RequestDone::data, or fails like submit(), with these differences:
+    /// - refused: the outcome is not yes. RequestDone::poll names the VoteResult, as it does on success.
+    ///   It is none if the protocol level could not be raised (see submit_once()).
+    /// - unknown_outcome: the poll may be open or decided. retry() opens no second poll.
+    /// - would_block: the poll was not opened. Once it is open, no limit can reject the command.
+    Request propose(std::string command, VoteOptions options = {}, Completion done = {});
+    /// Repeats a command or proposal that ended with unknown_outcome, like Group::retry(). It is applied
     /// once, whether or not the first attempt was committed, and the request completes with its reply.
     /// If a retry fails with no_leader, no_quorum, would_block or unknown_outcome, the outcome is still
     /// unknown: retry again, with the id of the first or of the last attempt.
@@ -175,7 +208,8 @@ public:
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
-    /// Deletes the machine's snapshot and commands from the group.
+    /// Deletes the machine's snapshot, commands and sources from the group, and closes its open
+    /// proposals with the outcome no.
     ///
     /// All replicas of the machine report `lost` and stop. Their members can still hold the lease.
     /// Once the request has completed, a new Replicated of the same name starts a new machine.

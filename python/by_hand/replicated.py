@@ -55,9 +55,8 @@ def _call_machine(reference: weakref.ref[StateMachine], name: str, propagated: t
 class Replicated(_Closing):
     """This member's replica of a named StateMachine. Members that use the same name share one state.
 
-    The machine and the handlers run on the thread that calls dispatch(), wait() or next_event(). submit(),
-    submit_as_leader(), retry(), sync() and is_current() never block. Closing the Replicated stops this replica; the
-    group keeps the state.
+    The machine and the handlers run on the thread that calls dispatch(), wait() or next_event(). is_current() and the
+    methods that return a Request never block. Closing the Replicated stops this replica; the group keeps the state.
     """
 
     def __init__(

@@ -62,6 +62,7 @@ void copy_specific_fields(const E& from, quorate_event& to) {
     if constexpr (std::is_same_v<E, VoteRequest>) {
         to.member = to_c(from.requester);
         to.scheduled_ns = from.at.count();
+        to.text = from.machine.c_str();
     }
     if constexpr (std::is_same_v<E, VoteResult>) {
         to.outcome = static_cast<int>(from.outcome) + QUORATE_OUTCOME_YES;

@@ -6,6 +6,7 @@
 #include "c/boundary.h"
 #include "c/events.h"
 #include "c/flags.h"
+#include "c/poll_options.h"
 #include "quorate/state_machine.h"
 
 using namespace quorate;
@@ -144,6 +145,33 @@ int quorate_replica_submit_as_leader(quorate_replica* replica, const void* data,
     return guarded(__func__, [&] {
         return required(replica, "replica")
             ->replicated.submit_as_leader(bytes(data, size), completion(done, context));
+    });
+}
+
+int quorate_replica_submit_once(quorate_replica* replica, const char* source, uint64_t sequence,
+                                const void* data, size_t size, quorate_callback done,
+                                void* context) {
+    return guarded(__func__, [&] {
+        return required(replica, "replica")
+            ->replicated.submit_once(required(source, "source"), sequence,
+                                     std::string(bytes(data, size)), completion(done, context));
+    });
+}
+
+int quorate_replica_last_sequence(const quorate_replica* replica, const char* source,
+                                  uint64_t* sequence) {
+    return query(__func__, sequence, [&] {
+        return required(replica, "replica")->replicated.last_sequence(required(source, "source"));
+    });
+}
+
+int quorate_replica_propose(quorate_replica* replica, const void* data, size_t size,
+                            const quorate_poll_options* options, quorate_callback done,
+                            void* context) {
+    return guarded(__func__, [&] {
+        return required(replica, "replica")
+            ->replicated.propose(std::string(bytes(data, size)), poll_options<VoteOptions>(options),
+                                 completion(done, context));
     });
 }
 

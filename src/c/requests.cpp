@@ -1,29 +1,10 @@
 // Implements the C functions for Group's requests.
 #include "c/boundary.h"
 #include "c/events.h"
+#include "c/poll_options.h"
 
 using namespace quorate;
 using namespace quorate::c;
-
-namespace {
-
-/// Converts C poll options to VoteOptions or ActionOptions. Returns the defaults for NULL.
-template <class Options>
-Options poll_options(const quorate_poll_options* pointer) {
-    Options options;
-    if (pointer == nullptr) return options;
-    const quorate_poll_options& given = sized(*pointer);
-    options.kind = static_cast<Voting>(in_range("voting", given.voting, QUORATE_VOTING_CONSENSUS));
-    options.min_yes = given.min_yes;
-    if (given.timeout_ns != 0) options.timeout = Duration(given.timeout_ns);
-    if constexpr (std::is_same_v<Options, ActionOptions>) {
-        if (given.tolerance_ns != 0) options.tolerance = Duration(given.tolerance_ns);
-        options.margin = Duration(given.margin_ns);
-    }
-    return options;
-}
-
-}  // namespace
 
 int quorate_send(quorate_group* group, const void* data, size_t size, quorate_callback done,
                  void* context) {

@@ -1,5 +1,6 @@
 #include "consensus/commands.h"
 
+#include "base/text.h"
 #include "consensus/flat_message.h"
 #include "consensus/machine_values.h"
 #include "consensus/ordered_bytes.h"
@@ -57,8 +58,18 @@ struct Writer {
         ordered.setSentNs(command.sent_ns);
         ordered.setData(as_data(command.data.view()));
     }
+    schema_log::OpenPoll::Builder init_poll(const OpenPoll& command) {
+        if (!command.proposal)
+            return command.min_yes > 0 ? root.initOpenPollWithMinimum() : root.initOpenPoll();
+        auto propose = root.initPropose();
+        propose.setMachine(as_text(command.proposal->machine));
+        propose.setTimestampNs(command.proposal->timestamp_ns);
+        propose.setSettledBelow(command.proposal->settled_below);
+        propose.setAgain(command.proposal->again);
+        return propose.initPoll();
+    }
     void operator()(const OpenPoll& command) {
-        auto open = command.min_yes > 0 ? root.initOpenPollWithMinimum() : root.initOpenPoll();
+        auto open = init_poll(command);
         open.setMinYes(command.min_yes);
         open.setAbsent(command.absent);
         write_id(open.getPoll(), command.poll);
@@ -168,7 +179,8 @@ struct Measure {
         return words_for(command.data.size());
     }
     std::size_t operator()(const OpenPoll& command) const {
-        return words_for(command.topic.size());
+        return words_for(command.topic.size()) +
+               (command.proposal ? 5 + words_for(command.proposal->machine.size() + 1) : 0);
     }
     std::size_t operator()(const ChangeRegistry& command) const {
         std::size_t words = words_of(command.parts) + 1;
@@ -252,6 +264,18 @@ const char* read(schema_log::OpenPoll::Reader reader, OpenPoll& command) {
     if (topic.size() > StateMachine::max_topic_bytes)
         return "poll topic too long: the limit is 64 KiB";
     command.topic = topic;
+    return nullptr;
+}
+
+const char* read(schema_log::Propose::Reader reader, OpenPoll& command) {
+    if (const char* problem = read(reader.getPoll(), command)) return problem;
+    const std::string_view machine = view(reader.getMachine());
+    if (command.action || !base::is_identifier(machine))
+        return "invalid subject or machine name in a proposal";
+    command.min_yes = reader.getPoll().getMinYes();
+    command.absent = reader.getPoll().getAbsent();
+    command.proposal = {std::string(machine), reader.getTimestampNs(), reader.getSettledBelow(),
+                        reader.getAgain()};
     return nullptr;
 }
 
@@ -385,6 +409,8 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
             if (open.min_yes == 0) return "missing min_yes in an OpenPoll command";
             return read(root.getOpenPollWithMinimum(), open);
         }
+        case schema::PROPOSE:
+            return read(root.getPropose(), command.emplace<OpenPoll>());
         case schema::CAST_VOTE:
             return read(root.getCastVote(), command.emplace<CastVote>());
         case schema::EXPIRE_POLL:
@@ -436,6 +462,13 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
 }
 
 }  // namespace
+
+bool needs_exactly_once(const Command& command) {
+    const auto* message = std::get_if<OrderedMessage>(&command);
+    if (message == nullptr || !message->for_machine) return is_proposal(command);
+    const auto addressed = AddressedCommand::read(message->data.view());
+    return addressed && addressed->is_numbered();
+}
 
 Payload encode(const Command& command) {
     const auto* ordered = std::get_if<OrderedMessage>(&command);

@@ -101,6 +101,13 @@ struct ActionTerms {
     bool is_past(const Stamp& stamp) const { return at + tolerance < stamp.earliest; }
     bool operator==(const ActionTerms&) const = default;
 };
+/// What makes a poll a *proposal*: a vote on a command for a user state machine.
+struct ProposalTerms {
+    std::string machine;
+    std::int64_t timestamp_ns = 0;    ///< the leader's CLOCK_REALTIME
+    std::uint64_t settled_below = 0;  ///< as in OrderedMessage
+    bool again = false;               ///< as in OrderedMessage
+};
 /// Asks for a vote (rule 8).
 struct OpenPoll {
     PollId poll;
@@ -114,6 +121,7 @@ struct OpenPoll {
     std::uint32_t min_yes = 0;
     /// The planned members that count as not yes. If it is not 0, Attendance has set `min_yes`.
     std::uint32_t absent = 0;
+    std::optional<ProposalTerms> proposal = {};  ///< set if `topic` is a command; excludes `action`
 };
 struct CastVote {
     PollId poll;
@@ -232,11 +240,24 @@ using Command = std::variant<Join, Leave, OrderedMessage, OpenPoll, CastVote, Ex
                              EndLocks, SetProperties, Expire, OpenClient, CloseClient, RaiseLevel,
                              Retime, FinishRetime, ControlMachine, RaiseEpoch>;
 
+inline bool is_proposal(const Command& command) {
+    const auto* poll = std::get_if<OpenPoll>(&command);
+    return poll != nullptr && poll->proposal;
+}
+/// Returns the field that becomes CommandInfo::timestamp_ns, which the leader sets. Returns null
+/// unless `command` is a command or proposal for a user state machine.
+inline std::int64_t* command_timestamp_of(Command& command) {
+    if (is_proposal(command)) return &std::get<OpenPoll>(command).proposal->timestamp_ns;
+    auto* message = std::get_if<OrderedMessage>(&command);
+    return message != nullptr && message->for_machine ? &message->sent_ns : nullptr;
+}
+/// Returns whether the group must adopt level_of_exactly_once before `command` enters the log.
+bool needs_exactly_once(const Command& command);
 /// What an application said: it is applied once, however often it comes, and witnesses do without
 /// it. What the group is made of goes to all.
 inline bool can_be_repeated(const Command& command) {
     return std::holds_alternative<OrderedMessage>(command) ||
-           std::holds_alternative<ChangeRegistry>(command);
+           std::holds_alternative<ChangeRegistry>(command) || is_proposal(command);
 }
 /// Who is in: nobody has said anything by that.
 inline bool is_of_the_roster(const Command& command) {

@@ -1,5 +1,5 @@
 // The protocol levels (docs/internals/protocol.md, Levels and formats). A leader raises its group
-// to `newest_level` before it appends any application data. The lower levels remain because a
+// to `base_level` before it appends any application data. The lower levels remain because a
 // stored log must replay by the rules under which it was written: only the state machine tests for
 // them.
 #pragma once
@@ -8,7 +8,11 @@
 
 namespace quorate::consensus {
 
-inline constexpr std::uint16_t newest_level = 7;
+/// The highest level that this release supports, and that its members announce.
+inline constexpr std::uint16_t newest_level = 8;
+/// The level that every group adopts. It is the newest level of release 0.4.0, so a group adopts a
+/// higher one only when a request needs it.
+inline constexpr std::uint16_t base_level = 7;
 /// The level of a new incarnation, unless its founding needs a higher one. Each founder computes
 /// the initial state itself, also one of release 0.4.0, so this value is part of the protocol.
 inline constexpr std::uint16_t founding_level = 3;
@@ -26,5 +30,7 @@ inline constexpr std::uint16_t level_of_min_yes = 5;
 inline constexpr std::uint16_t level_of_fleets = 6;
 /// Adds pairs, and removes tie-breakers from the electorate of polls.
 inline constexpr std::uint16_t level_of_pairs = 7;
+/// Adds proposals and numbered commands (Replicated::propose() and submit_once()).
+inline constexpr std::uint16_t level_of_exactly_once = 8;
 
 }  // namespace quorate::consensus

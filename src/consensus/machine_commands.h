@@ -26,7 +26,16 @@ struct AddressedCommand {
     std::string_view machine;
     std::string_view command;
 
-    static constexpr std::size_t max_header_bytes = aligned_size(1 + 64);
+    /// Follows the name in `machine` if `command` is a NumberedCommand. No valid name contains it,
+    /// so every release rejects such a command below protocol level 8.
+    static constexpr char numbered_mark = '#';
+    static constexpr std::size_t max_header_bytes = aligned_size(1 + 64 + 1);
+
+    bool is_numbered() const { return machine.ends_with(numbered_mark); }
+    /// Returns `machine` without the mark.
+    std::string_view name() const {
+        return machine.substr(0, machine.size() - (is_numbered() ? 1 : 0));
+    }
     std::size_t size() const { return aligned_size(1 + machine.size()) + command.size(); }
     /// Writes size() bytes.
     void write(char* to) const {
@@ -44,30 +53,65 @@ struct AddressedCommand {
     }
 };
 
+/// A command with its source and sequence number (Replicated::submit_once()).
+struct NumberedCommand {
+    std::string_view source;
+    std::uint64_t sequence = 0;
+    std::string_view command;
+
+    static constexpr std::size_t max_source_bytes = 256;
+    std::size_t header_bytes() const { return aligned_size(source_at + source.size()); }
+    std::string encode() const {
+        std::string bytes(header_bytes(), '\0');
+        base::store_le64(bytes.data(), sequence);
+        base::store_le64(bytes.data() + 8, source.size());  // The source overwrites the high bytes.
+        source.copy(bytes.data() + source_at, source.size());
+        return bytes.append(command);
+    }
+    /// Returns nullopt if `data` is shorter than its header, or the source or number is invalid.
+    static std::optional<NumberedCommand> read(std::string_view data) {
+        if (data.size() < aligned_size(source_at)) return std::nullopt;
+        const auto length = static_cast<std::size_t>(base::load_le64(data.data() + 8) & 0xffff);
+        NumberedCommand read{data.substr(source_at, length), base::load_le64(data.data()), {}};
+        if (length == 0 || length > max_source_bytes || read.sequence == 0 ||
+            data.size() < aligned_size(source_at + length))
+            return std::nullopt;
+        read.command = data.substr(read.header_bytes());
+        return read;
+    }
+
+private:
+    static constexpr std::size_t source_at = 10;
+};
+
 /// The header that precedes each command in UserMachine::commands.
 struct CommandRecord {
     std::uint64_t index = 0;
     MemberId sender;
     std::int64_t timestamp_ns = 0;
     std::uint64_t command_bytes = 0;
+    bool is_numbered = false;  ///< true if the command is a NumberedCommand
 
     static constexpr std::size_t header_bytes = 40;
+    /// Stores `is_numbered` in the word of the index, which never has this bit set.
+    static constexpr std::uint64_t numbered_bit = std::uint64_t{1} << 63;
     /// Returns the size of the header, the command and its padding.
     std::size_t size() const {
         return header_bytes + aligned_size(static_cast<std::size_t>(command_bytes));
     }
     void write(char* to) const {
-        base::store_le64(to, index);
+        base::store_le64(to, index | (is_numbered ? numbered_bit : 0));
         base::store_le64(to + 8, sender.high);
         base::store_le64(to + 16, sender.low);
         base::store_le64(to + 24, static_cast<std::uint64_t>(timestamp_ns));
         base::store_le64(to + 32, command_bytes);
     }
     static CommandRecord read(const char* from) {
-        return {base::load_le64(from),
+        return {base::load_le64(from) & ~numbered_bit,
                 {base::load_le64(from + 8), base::load_le64(from + 16)},
                 static_cast<std::int64_t>(base::load_le64(from + 24)),
-                base::load_le64(from + 32)};
+                base::load_le64(from + 32),
+                (base::load_le64(from) & numbered_bit) != 0};
     }
 };
 

@@ -105,6 +105,7 @@ std::optional<Error> StateMachine::find_problem_in(const OpenPoll& command) cons
 }
 
 void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects) {
+    if (command.proposal) return take_proposal(index, command, effects);
     if (command.min_yes > 0 && level_ < level_of_min_yes) {
         effects.push_back(
             PollRejected{command.poll, command.requester, command.request, above_level("min_yes")});
@@ -116,7 +117,13 @@ void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects
             PollRejected{command.poll, command.requester, command.request, std::move(*problem)});
         return;
     }
+    open_poll(index, command, std::nullopt, effects);
+}
+
+void StateMachine::open_poll(std::uint64_t index, OpenPoll& command,
+                             std::optional<Proposal> proposal, Effects& effects) {
     Poll poll;
+    poll.proposal = std::move(proposal);
     poll.id = command.poll;
     poll.requester = command.requester;
     poll.topic = keep(std::move(command.topic));
@@ -222,8 +229,9 @@ void StateMachine::close_poll(std::uint64_t index, const Poll& poll, Outcome out
     }
     if (outcome == Outcome::yes) closed.action = poll.action;
     closed.topic = poll.topic;
-    polls_.erase(closed.poll);  // `poll` is gone with it
     effects.push_back(closed);
+    if (poll.proposal) effects.push_back(decide_proposal(poll, closed));
+    polls_.erase(closed.poll);  // `poll` is gone with it
     closed.topic = {};
     keep_result(std::move(closed));
 }

@@ -60,8 +60,9 @@ Error StateMachine::above_level(const std::string& feature) const {
 }
 
 std::string_view StateMachine::oldest_release() const {
-    static_assert(newest_level == level_of_pairs, "add the first release of the new level");
-    return level_ > newest_level ? "" : "0.4.0";
+    static_assert(newest_level == level_of_exactly_once, "add the first release of the new level");
+    if (level_ > newest_level) return "";
+    return level_ == level_of_exactly_once ? "0.5.0" : "0.4.0";
 }
 
 void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effects& /*effects*/) {

@@ -1,4 +1,5 @@
 // Serializes and restores the state machine, for snapshots.
+#include "base/text.h"
 #include "consensus/flat_message.h"
 #include "consensus/machine_values.h"
 #include "consensus/schema_values.h"
@@ -12,7 +13,8 @@ namespace {
 
 constexpr std::uint16_t state_version = 1;
 constexpr std::size_t state_words = 40;
-constexpr std::size_t words_per_poll = 24;
+constexpr std::size_t words_per_poll = 25;
+constexpr std::size_t words_per_proposal = 13;
 constexpr std::size_t words_per_ballot = 3;
 constexpr std::size_t words_per_id = 2;
 constexpr std::size_t words_per_session = 6;
@@ -31,6 +33,24 @@ bool read_action(schema_log::Action::Reader reader, Action& action) {
            read_ids(reader.getElectorate(), StateMachine::max_roster, action.electorate);
 }
 
+void write_proposal(schema_log::Proposal::Builder builder, const Proposal& proposal) {
+    builder.setMachine(as_text(proposal.machine));
+    builder.setRequest(proposal.request);
+    builder.setTimestampNs(proposal.timestamp_ns);
+    builder.setSubmitterVersion(proposal.versions.submitter);
+    builder.setCommonVersion(proposal.versions.common);
+}
+
+bool read_proposal(schema_log::Proposal::Reader reader, Poll& poll) {
+    const std::string_view machine = view(reader.getMachine());
+    if (poll.action || !base::is_identifier(machine)) return false;
+    poll.proposal = {std::string(machine),
+                     reader.getRequest(),
+                     reader.getTimestampNs(),
+                     {reader.getSubmitterVersion(), reader.getCommonVersion()}};
+    return true;
+}
+
 void write_poll(schema_log::Poll::Builder builder, const Poll& poll) {
     write_id(builder.getId(), poll.id);
     write_id(builder.getRequester(), poll.requester);
@@ -43,6 +63,7 @@ void write_poll(schema_log::Poll::Builder builder, const Poll& poll) {
         builder.setSubject(schema_log::Subject::ACTION);
         write_terms(builder.initAction(), *poll.action);
     }
+    if (poll.proposal) write_proposal(builder.initProposal(), *poll.proposal);
     builder.setTopicBytes(count_of(poll.topic.size()));
     auto ballots = builder.initElectorate(count_of(poll.electorate.size()));
     unsigned i = 0;
@@ -71,6 +92,7 @@ bool read_poll(schema_log::Poll::Reader reader, Poll& poll) {
     if (subject == Subject::action && !read_terms(reader.getAction(), poll.action.emplace())) {
         return false;
     }
+    if (reader.hasProposal() && !read_proposal(reader.getProposal(), poll)) return false;
     const auto ballots = reader.getElectorate();
     if (ballots.size() > StateMachine::max_roster) return false;
     for (const auto entry : ballots) {
@@ -203,6 +225,7 @@ Payload StateMachine::serialize_beginning() const {
     std::size_t words = state_words + words_of(founding_) + words_of(roster_) + roster_.size();
     for (const auto& [id, poll] : polls_) {
         words += words_per_poll + poll.electorate.size() * words_per_ballot;
+        if (poll.proposal) words += words_per_proposal;
     }
     for (const auto& [id, result] : results_) {
         words += words_per_poll + result.voters.size() * words_per_id +

@@ -92,7 +92,10 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
     }
     std::optional<Error> error;
     if (command->machine.empty() && level_ >= level_of_machine_versions) {
+        close_proposals_for(index, command->command, effects);
         user_machines_.remove(index, command->command);
+    } else if (command->is_numbered() && level_ < level_of_exactly_once) {
+        error = above_level("submit_once()");
     } else {
         error = user_machines_.add_command(index, level_, message.from, message.sent_ns, *command);
     }
@@ -114,10 +117,12 @@ void StateMachine::take(std::uint64_t index, const RaiseEpoch& command, Effects&
         raised_epoch_ = std::max(raised_epoch_, command.epoch);
 }
 
-void StateMachine::take_user_machines(UserMachines machines) {
+void StateMachine::take_user_machines(UserMachines machines, std::uint16_t former_level) {
     if (machines.all().empty()) return;
     user_machines_ = std::move(machines);
     level_ = std::max(level_, level_of_machines);
+    // The commands and snapshots may then have a format that release 0.4.0 would misread.
+    if (former_level > base_level) level_ = std::max(level_, former_level);
 }
 
 }  // namespace quorate::consensus

@@ -73,6 +73,7 @@ struct Poll {
     base::RecyclingMap<MemberId, Ballot> electorate;
     std::uint32_t min_yes = 0;
     std::uint32_t absent = 0;  ///< as in OpenPoll
+    std::optional<Proposal> proposal = {};  ///< set if `topic` is a command
     /// Whether that member has a vote here that may still come.
     bool waits_for(MemberId member) const {
         const auto ballot = electorate.find(member);
@@ -152,14 +153,17 @@ struct Repeated {
     bool is_retry = false;  ///< the skipped entry had `again` set, as every retry has
     bool refused = false;   ///< of the registry: it had changed nothing
     Payload machine = {};   ///< the name of the user state machine, if the message was for one
+    PollId poll = {};       ///< set if the entry was a proposal
 };
-/// A command for a user state machine was stored, or was rejected with `error`.
+/// A command for a user state machine was stored, or was rejected with `error`. For a proposal,
+/// this effect follows the decision.
 struct CommandStored {
     MemberId from;
     std::uint64_t request = 0;
     std::uint64_t index = 0;
-    Payload machine;  ///< the machine's name
+    Payload machine;  ///< as in AddressedCommand
     std::optional<Error> error = {};
+    PollId poll = {};  ///< set for a proposal
 };
 struct PollOpened {
     PollId poll;
@@ -336,7 +340,9 @@ public:
     base::Nanos longest_lease() const;
     /// The named data that the group holds.
     const registry::Registry& registry() const { return registry_; }
+    /// Drops the application's data, which a witness does not keep.
     void forget_registry() {
+        std::erase_if(polls_, [](const auto& each) { return each.second.proposal.has_value(); });
         registry_ = {};
         orphaned_locks_.clear();
         clients_ = {};
@@ -389,8 +395,8 @@ public:
     bool take_client(std::string_view record) { return clients_.read(record); }
     void take_registry(registry::Registry registry);
     /// Installs the machines of a snapshot or of an earlier incarnation, and raises the level if
-    /// they need it.
-    void take_user_machines(UserMachines machines);
+    /// they need it. `former_level` is that of the earlier incarnation.
+    void take_user_machines(UserMachines machines, std::uint16_t former_level = 0);
 
     static constexpr std::size_t max_open_polls = 1024;
     static constexpr std::size_t max_closed_polls = 1024;
@@ -400,7 +406,7 @@ public:
 
 private:
     // One handler for each kind of command: roster.cpp, state_machine.cpp, polls.cpp, actions.cpp,
-    // size.cpp, retiming.cpp, registry_changes.cpp.
+    // proposals.cpp, size.cpp, retiming.cpp, registry_changes.cpp.
     void take(std::uint64_t index, const Join& command, Effects& effects);
     void take(std::uint64_t index, const Leave& command, Effects& effects);
     void take(std::uint64_t index, OrderedMessage& command, Effects& effects);
@@ -423,6 +429,11 @@ private:
     void take(std::uint64_t index, const Expire& command, Effects& effects);
     void take(std::uint64_t index, const ControlMachine& command, Effects& effects);
     void store_command(std::uint64_t index, const OrderedMessage& message, Effects& effects);
+    // proposals.cpp
+    void take_proposal(std::uint64_t index, OpenPoll& command, Effects& effects);
+    /// Stores the command of a proposal that closes with `result`, if the outcome is yes.
+    CommandStored decide_proposal(const Poll& poll, const PollClosed& result);
+    void close_proposals_for(std::uint64_t index, std::string_view machine, Effects& effects);
     // client_sessions.cpp
     void take(std::uint64_t index, const OpenClient& command, Effects& effects);
     void take(std::uint64_t index, const CloseClient& command, Effects& effects);
@@ -447,6 +458,8 @@ private:
     void settle(std::uint64_t index, const Poll& poll, Outcome outcome, Effects& effects);
     bool has_room_for(const MemberRecord& member) const;
     void close_polls_without(std::uint64_t index, MemberId gone, Effects& effects);
+    void open_poll(std::uint64_t index, OpenPoll& command, std::optional<Proposal> proposal,
+                   Effects& effects);
     void close_poll(std::uint64_t index, const Poll& poll, Outcome outcome, Effects& effects);
     void keep_result(PollClosed result);
 

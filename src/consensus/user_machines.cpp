@@ -230,18 +230,38 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Records which state machine versions a new command from `sender` requires (see CommandVersions).
+/// Returns the state machine versions that a new command from `sender` requires.
+CommandVersions versions_for(const UserMachine::Control& control, MemberId sender) {
+    const ReplicaNote* const note = control.note_of(sender);
+    if (note == nullptr) return {};
+    std::uint32_t common = control.common_version();
+    if (note->awaits_absent) common = std::min(common, control.oldest_absent());
+    return {std::min(note->version, control.members_version()), common};
+}
+
 /// Control::after_checkpoint holds the highest requirements of all commands since the latest
 /// checkpoint, so this function never lowers its values.
+void raise_versions(UserMachine& machine, CommandVersions needed) {
+    const CommandVersions versions = highest_of(machine.control->after_checkpoint, needed);
+    if (versions != machine.control->after_checkpoint) edit(machine).after_checkpoint = versions;
+}
+
+/// Records which state machine versions a new command from `sender` requires.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);
     if (note == nullptr || note->version <= control.after_checkpoint.common) return;
-    std::uint32_t common = control.common_version();
-    if (note->awaits_absent) common = std::min(common, control.oldest_absent());
-    const std::uint32_t submitter = std::min(note->version, control.members_version());
-    const CommandVersions versions = highest_of(control.after_checkpoint, {submitter, common});
-    if (versions != control.after_checkpoint) edit(machine).after_checkpoint = versions;
+    raise_versions(machine, versions_for(control, sender));
+}
+
+/// Returns would_block if the stored commands have reached their limit.
+std::optional<Error> check_command_limit(const UserMachine& machine) {
+    if (machine.commands.size() < machine.command_limit()) return std::nullopt;
+    return Error{ErrorCode::would_block,
+                 "the commands of state machine \"" + std::string(machine.name()) +
+                     "\" since its last snapshot have reached the limit of " +
+                     std::to_string(machine.command_limit() >> 20) +
+                     " MiB: retry when a replica has taken a snapshot"};
 }
 
 void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine& command) {
@@ -398,27 +418,45 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, std::uint16_
         return Error{ErrorCode::too_large,
                      "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
     }
-    if (level >= level_of_machine_versions && find(command.machine) == nullptr) {
-        return check_name(command.machine)
-            .value_or(
-                Error{ErrorCode::lost, "the command was not applied, because the state machine \"" +
-                                           std::string(command.machine) +
-                                           "\" has been removed or does not exist yet"});
-    }
-    UserMachine* const machine = find_or_create(index, level, command.machine);
-    if (machine == nullptr) return check_name(command.machine);
-    if (machine->commands.size() >= machine->command_limit()) {
-        return Error{ErrorCode::would_block,
-                     "the commands of state machine \"" + std::string(command.machine) +
-                         "\" since its last snapshot have reached the limit of " +
-                         std::to_string(machine->command_limit() >> 20) +
-                         " MiB: retry when a replica has taken a snapshot"};
-    }
-    command.command.copy(machine->append({index_base_ + index, sender, timestamp_ns, bytes}),
-                         bytes);
+    const bool is_numbered = command.is_numbered();
+    const std::string_view name = command.name();
+    if (is_numbered && !NumberedCommand::read(command.command))
+        return Error{ErrorCode::bad_argument, "invalid source or sequence number in a command"};
+    if (level >= level_of_machine_versions && find(name) == nullptr) return missing(name);
+    UserMachine* const machine = find_or_create(index, level, name);
+    if (machine == nullptr) return check_name(name);
+    if (auto full = check_command_limit(*machine)) return full;
+    command.command.copy(
+        machine->append({index_base_ + index, sender, timestamp_ns, bytes, is_numbered}), bytes);
     if (level >= level_of_machine_versions) record_versions(*machine, sender);
     changed_at_ = index;
     return std::nullopt;
+}
+
+Error UserMachines::missing(std::string_view name) const {
+    return check_name(name).value_or(Error{
+        ErrorCode::lost, "the command was not applied, because the state machine \"" +
+                             std::string(name) + "\" has been removed or does not exist yet"});
+}
+
+Result<CommandVersions> UserMachines::check_proposal(std::string_view name,
+                                                     MemberId proposer) const {
+    const UserMachine* const machine = find(name);
+    if (machine == nullptr) return missing(name);
+    if (auto full = check_command_limit(*machine)) return std::move(*full);
+    return versions_for(*machine->control, proposer);
+}
+
+void UserMachines::add_decided(std::uint64_t index, MemberId proposer, const Proposal& proposal,
+                               std::string_view command) {
+    const auto machine = std::ranges::find(machines_, proposal.machine, &UserMachine::name);
+    if (machine == machines_.end()) return;  // Only an inconsistent Raft snapshot can cause this.
+    command.copy(
+        machine->append({index_base_ + index, proposer, proposal.timestamp_ns, command.size()}),
+        command.size());
+    raise_versions(*machine, proposal.versions);
+    record_versions(*machine, proposer);
+    changed_at_ = index;
 }
 
 void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMachine command,

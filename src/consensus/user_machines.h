@@ -52,6 +52,15 @@ struct CommandVersions {
     bool operator==(const CommandVersions&) const = default;
 };
 
+/// What an open poll must remember in order to store its topic as a command.
+struct Proposal {
+    std::string machine;
+    std::uint64_t request = 0;      ///< the proposer's request number
+    std::int64_t timestamp_ns = 0;  ///< the leader's time when the poll opened
+    /// From the opening, because the proposer's note may be gone at the decision.
+    CommandVersions versions = {};
+};
+
 struct UserMachine {
     /// The machine's rarely changing fields. Copies of a UserMachine share one Control, which is
     /// copied on write.
@@ -135,16 +144,22 @@ public:
     static constexpr std::uint64_t max_command_bytes = 48 << 20;
     /// The value of UserMachine::command_limit() for a machine without a snapshot.
     static constexpr std::uint64_t min_command_limit = 64 << 20;
-    /// An upper bound on bytes().
+    /// An upper bound on bytes(), apart from the proposals that have passed beyond the limit.
     static constexpr std::uint64_t max_bytes =
         max_machines * (5 * max_snapshot_bytes + min_command_limit + 2 * max_command_bytes);
 
-    // In these four functions, `index` is the log index of the entry that is being applied, and
+    // In the following functions, `index` is the log index of the entry that is being applied, and
     // `level` is the group's protocol level.
     /// Stores a command. Below level 5, creates its machine if necessary. Returns an error, and
     /// changes nothing, if the name is invalid, the machine is missing or a limit is reached.
     std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
+    /// Returns the versions that a command of `proposer` needs if it is proposed now. Returns an
+    /// error if the machine is missing, or its commands have reached their limit.
+    Result<CommandVersions> check_proposal(std::string_view name, MemberId proposer) const;
+    /// Stores the command of a proposal that has passed, regardless of the limit.
+    void add_decided(std::uint64_t index, MemberId proposer, const Proposal& proposal,
+                     std::string_view command);
     /// Applies `command`, which advances a checkpoint or carries information about replicas. If
     /// `command` creates the machine, `full_members` is the number of replicas that the machine
     /// expects to start (Control::unseen).
@@ -177,6 +192,8 @@ public:
 
 private:
     friend class UserMachinesParser;
+    /// Returns the error for a command whose machine does not exist.
+    Error missing(std::string_view name) const;
     UserMachine* find_or_create(std::uint64_t index, std::uint16_t level, std::string_view name);
 
     base::RecyclingVector<UserMachine> machines_;  ///< in order of creation

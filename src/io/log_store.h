@@ -87,6 +87,8 @@ public:
         bool sets_aside = false;
         /// Replaces Stored::data_holders. The write's other fields are ignored.
         std::shared_ptr<const std::vector<DataHolder>> data_holders = {};
+        /// True if `received` has protocol level 8, or one of `entries` adopts it.
+        bool needs_level_8 = false;
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
     virtual void write(std::uint64_t number, Write write) = 0;

@@ -181,11 +181,29 @@ struct LocalReplica {
 // The worker cannot put the reply into the outcome of a submitted command. It tags the outcome with
 // the machine's name and its own member id, in fields that such an outcome does not otherwise use,
 // and the component replaces the tag with the reply.
+//
+// The tag's data is AddressedCommand::machine. For a proposal, the poll's id follows in
+// hexadecimal.
+inline constexpr char poll_mark = '?';
 inline RequestDone tagged_outcome(RequestId request, std::uint64_t index, Payload machine,
-                                  MemberId member) {
+                                  MemberId member, PollId poll = {}) {
     // `machine` is empty for a request to remove a machine. A removal has no reply, and so no tag.
     if (machine.size() == 0) return {request, {}, index, {}};
+    if (poll) machine = Payload(machine.str() + poll_mark + poll.hex());
     return {request, {}, index, PollId{member.high, member.low}, std::move(machine)};
+}
+struct OutcomeTag {
+    std::string_view machine;
+    bool is_numbered = false;
+    PollId poll;
+};
+inline OutcomeTag tag_of(const RequestDone& done) {
+    const std::string_view data = done.data.view();
+    const std::size_t mark = data.find(poll_mark);
+    const consensus::AddressedCommand address{data.substr(0, mark), {}};
+    return {
+        address.name(), address.is_numbered(),
+        mark == data.npos ? PollId{} : PollId::from_hex(data.substr(mark + 1)).value_or(PollId{})};
 }
 inline bool is_tagged(const RequestDone& done) {
     return done.index != 0 && done.data.size() > 0;

@@ -48,6 +48,7 @@ struct SendOrdered {
     Payload data;              ///< its bytes may be freed once the outcome is reported
     bool as_leader = false;    ///< refused where this member does not lead, instead of forwarded
     bool for_machine = false;  ///< true if `data` is a consensus::AddressedCommand
+    bool is_numbered = false;  ///< true if that holds a consensus::NumberedCommand
 };
 /// Group::send_to_leader().
 struct SendToLeader {
@@ -93,7 +94,7 @@ struct SetProperty {
     RequestId request = 0;
     Property property;
 };
-/// Group::request_vote(); in the log: consensus::OpenPoll.
+/// Group::request_vote() and Replicated::propose(); in the log: consensus::OpenPoll.
 struct StartPoll {
     RequestId request = 0;
     std::string topic;
@@ -101,6 +102,7 @@ struct StartPoll {
     Duration timeout{};
     bool wants_result = false;  ///< exactly one VoteResult must name this request
     std::uint32_t min_yes = 0;
+    std::string machine = {};  ///< set if `topic` is a command for this state machine
 };
 /// Group::send_vote(); in the log: consensus::CastVote.
 struct SendVote {

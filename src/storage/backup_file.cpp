@@ -229,10 +229,10 @@ void BackupWriter::begin(const BackupDescription& description) {
     write_description();
 }
 
-/// Writes the file's header and first record, whose length does not depend on `is_current_`.
+/// Writes the file's header and first record, whose length is the same in every call.
 void BackupWriter::write_description() {
     end_ = 0;
-    append(backup_header(backup_version, taken_at_));
+    append(backup_header(version_, taken_at_));
     const Predecessor& source = description_.source;
     std::string content;
     for (const std::uint64_t each :
@@ -294,8 +294,12 @@ Result<BackupInfo> BackupWriter::finish() {
         is_current_ = true;
         backup->info.may_lag = false;
         write_description();
-        if (failure_) return *failure_;
     }
+    if (backup->machine.level() > consensus::base_level) {
+        version_ = backup_version;
+        write_description();
+    }
+    if (failure_) return *failure_;
     if (auto published = output_->publish(); !published) return published.error();
     return std::move(backup->info);
 }

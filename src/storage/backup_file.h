@@ -20,7 +20,9 @@
 
 namespace quorate::storage {
 
-inline constexpr std::uint64_t backup_version = 1;
+/// The newest format. It differs from format 1 only in this number, and is written only for data of
+/// protocol level 8, which release 0.4.0 would misread.
+inline constexpr std::uint64_t backup_version = 2;
 
 /// The first record of a backup file.
 struct BackupDescription {
@@ -65,6 +67,7 @@ private:
     const std::uint64_t taken_at_;
     BackupDescription description_;
     bool is_current_ = false;
+    std::uint64_t version_ = 1;
     std::uint64_t end_ = 0;
     std::string entries_;  ///< the entries that are not yet in a record
     std::optional<Error> failure_;

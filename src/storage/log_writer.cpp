@@ -18,8 +18,10 @@ Result<> LogWriter::add(const io::LogStore::Write& write) {
                                                : write_data_holders(folder_, *write.data_holders);
     }
     // Not in begin(): a member that finds older peers must leave its directory readable for them.
-    if ((write.received || !write.entries.empty()) && !std::exchange(has_current_format_, true)) {
-        if (auto updated = update_metadata_format(folder_); !updated) return updated;
+    const bool has_data = write.received || !write.entries.empty();
+    if (has_data && (!std::exchange(has_current_format_, true) || write.needs_level_8)) {
+        if (auto updated = update_metadata_format(folder_, write.needs_level_8); !updated)
+            return updated;
     }
     if (write.incarnation) {
         if (auto recorded = journal_->record(write.incarnation); !recorded) return recorded;

@@ -99,7 +99,7 @@ Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& mach
     const MemberId self = founding->roster[0].id;
     consensus::StateMachine beginning(std::move(*founding));
     beginning.take_registry(consensus::data_without_members(machine, last));
-    beginning.take_user_machines(machine.user_machines().carried_over(last));
+    beginning.take_user_machines(machine.user_machines().carried_over(last), machine.level());
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
     snapshot->term = last == 0 ? 0 : term - 1;  // Peers reject a nonzero term at index 0.
@@ -109,7 +109,8 @@ Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& mach
     return io::LogStore::Write{.self = self,
                                .hard_state = raft::HardState{term, {}},
                                .received = std::move(snapshot),
-                               .applied = last};
+                               .applied = last,
+                               .needs_level_8 = beginning.level() > consensus::base_level};
 }
 
 }  // namespace quorate::storage

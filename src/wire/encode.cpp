@@ -119,7 +119,7 @@ struct Measure {
                consensus::words_of(m.parts);
     }
     std::size_t operator()(const Inspection& m) const { return inspection_words(m); }
-    std::size_t operator()(const ProposalReply&) const { return 0; }
+    std::size_t operator()(const ProposalReply& m) const { return words_of(m.reason); }
     std::size_t operator()(const Farewell&) const { return 0; }
     std::size_t operator()(const Sync&) const { return 0; }
     std::size_t operator()(const SyncReply&) const { return 0; }
@@ -443,6 +443,7 @@ struct Writer {
     void operator()(const ProposalReply& m) {
         auto to = body.initProposalReply();
         to.setRequest(m.request);
+        if (!m.reason.empty()) to.setReason(as_text(m.reason));
         to.setError(to_schema<capn::ErrorCode>(m.error));
     }
     void operator()(const Sync& m) { body.initSync().setRound(m.round); }

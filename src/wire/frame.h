@@ -274,6 +274,7 @@ struct Proposals {
 struct ProposalReply {
     std::uint64_t request = 0;
     ErrorCode error = ErrorCode::internal;
+    std::string reason = {};  ///< If not empty, the error message.
 };
 
 /// Asks the leader what is decided. It answers once a quorum has confirmed that it still leads.

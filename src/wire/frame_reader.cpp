@@ -89,7 +89,8 @@ Proposals FrameReader::proposals(::capnp::List<capn::Proposal>::Reader source) c
 }
 
 ProposalReply FrameReader::proposal_reply(capn::ProposalReply::Reader source) const {
-    return {source.getRequest(), enumerator(source.getError(), ErrorCode::internal)};
+    return {source.getRequest(), enumerator(source.getError(), ErrorCode::internal),
+            sentence(source.getReason())};
 }
 
 template <class Clients>

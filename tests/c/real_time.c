@@ -81,6 +81,8 @@ static void make_last_requests(Member* member, quorate_replica* replica) NONBLOC
     uint32_t version;
     OK(quorate_replica_is_current(replica, &current));
     OK(quorate_replica_common_version(replica, &version));
+    uint64_t sequence;
+    OK(quorate_replica_last_sequence(replica, "meter", &sequence));
     OK(quorate_replica_confirm_update(replica));
     OK(quorate_replica_submit(replica, payload, sizeof payload, react, NULL));
     OK(quorate_replica_submit_as_leader(replica, payload, sizeof payload, react, NULL));

@@ -125,6 +125,34 @@ static void state_machine_replica_created_late_catches_up(void) {
     quorate_replica_destroy(late.replica);
 }
 
+static void proposals_and_numbered_commands_are_applied_once(void) {
+    leader = start("anna", options_for(1));
+    Counter counter = {0};
+    replicate(leader, "counter", &counter);
+    UNTIL(counter.current);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        OK(quorate_replica_submit_once(counter.replica, "meter", 7, "++", 2, record, &done));
+        CHECK(next(&done)->event.error == QUORATE_OK && EQUAL(done.data, "=2"));
+    }
+    uint64_t last;
+    OK(quorate_replica_last_sequence(counter.replica, "meter", &last));
+    CHECK(last == 7);
+
+    Seen asked = {0};
+    OK(quorate_on(leader->group, QUORATE_EVENT_VOTE_REQUEST, record, &asked));
+    for (int yes = 0; yes < 2; ++yes) {
+        OK(quorate_replica_propose(counter.replica, "+", 1, NULL, record, &done));
+        UNTIL(asked.calls == yes + 1);
+        CHECK(EQUAL(asked.text, "counter") && EQUAL(asked.topic, "+"));
+        OK(quorate_send_vote(leader->group, asked.event.id, yes, NULL, NULL));
+        CHECK(next(&done)->event.error == (yes ? QUORATE_OK : QUORATE_REFUSED));
+        CHECK(quorate_id_equal(done.event.id, asked.event.id));
+    }
+    CHECK(EQUAL(done.data, "=3"));
+    OK(quorate_on(leader->group, QUORATE_EVENT_VOTE_REQUEST, NULL, NULL));
+    quorate_replica_destroy(counter.replica);
+}
+
 static bool holds_lease(const Member* member) {
     bool held;
     OK(quorate_am_leader(member->group, &held));
@@ -303,6 +331,7 @@ static void admits_only_members_with_the_key_and_token(void) {
 int main(int argc, char** argv) {
     RUN(mirror_replicates_only_data_published_by_the_lease_holder);
     RUN(state_machine_replica_created_late_catches_up);
+    RUN(proposals_and_numbered_commands_are_applied_once);
     RUN(a_replica_withholds_the_lease_unless_a_flag_waives_that);
     RUN(a_mirror_withholds_the_lease_unless_a_flag_waives_that);
     RUN(only_the_ready_member_of_a_pair_submits_as_leader);

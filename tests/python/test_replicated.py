@@ -67,6 +67,45 @@ def once(hook):
     return lambda: hooks.pop()() if hooks else None
 
 
+def test_a_proposal_is_applied_only_after_yes(plant):
+    [group] = plant.found(1)
+    table = Table()
+    replica = start(plant, group, table)
+    group.on_vote_request(lambda vote: group.send_vote(vote.poll, (vote.machine, vote.topic) == ("table", b"amps=16")))
+    done = []
+    replica.propose("amps=16", timeout=PATIENCE, done=done.append)
+    replica.propose(b"amps=999", quorate.VoteOptions(timeout=PATIENCE), done.append)
+    plant.until(lambda: len(done) == 2)
+    assert [each.error and each.error.code for each in done] == [None, "refused"]
+    assert table.values == {"amps": "16"}
+
+
+@pytest.mark.parametrize("how", ["restore", "recover"])
+def test_the_sources_survive_in_a_backup_and_a_recovery(plant, tmp_path, how):
+    [group] = plant.found(1, durable=True, data_dir=str(tmp_path / "old"))
+    replica = start(plant, group, Table())
+    group.wait(replica.submit_once("meter", 7, "kwh=1"))
+    assert group.wait(replica.submit_once("meter", 8, "kwh=2")).data == b"1"
+    plant.coordinators.pop().close()
+    directory = tmp_path / ("new" if how == "restore" else "old")
+    if how == "restore":
+        assert quorate.back_up_data(str(tmp_path / "old"), str(tmp_path / "backup")).oldest_release == "0.5.0"
+        assert (tmp_path / "backup").read_bytes()[8] == 2, "0.4.0 must refuse the file"
+        quorate.restore_data(str(tmp_path / "backup"), str(directory))
+    else:
+        quorate.recover_data(str(directory))
+    for each in (tmp_path / "old", directory):
+        assert (each / "member").read_text().startswith("quorate format 3"), "0.4.0 must refuse the directory"
+
+    [group] = plant.found(1, durable=True, data_dir=str(directory))
+    replica = start(plant, group, table := Table())
+    assert replica.last_sequence("meter") == 8 and group.status().protocol_level == 8
+    assert group.wait(replica.submit_once("meter", 8, "kwh=9")).data == b"1"
+    with pytest.raises(quorate.Error, match="7 to 8"):
+        group.wait(replica.submit_once("meter", 10, "kwh=9"))
+    assert table.values == {"kwh": "2"}
+
+
 def test_replicas_apply_the_same_commands_and_return_replies(plant):
     groups = plant.found(3)
     tables = [Table() for _ in groups]

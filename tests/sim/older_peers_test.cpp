@@ -82,7 +82,7 @@ protected:
         world_.kill(2);
         start({0, 1}, current_level, 0s);
         const auto is_raised = [&] {
-            return world_.leader() && machine(*world_.leader()).level() == current_level;
+            return world_.leader() && machine(*world_.leader()).level() == consensus::base_level;
         };
         for (int i = 0; i < 1000 && !is_raised(); ++i) run_for(5ms);
         ASSERT_TRUE(is_raised());
@@ -104,7 +104,7 @@ protected:
 
 TEST_P(OlderPeers, AnOlderNewcomerIsRefused) {
     start({0, 1}, current_level);
-    EXPECT_EQ(machine(0).level(), current_level);
+    EXPECT_EQ(machine(0).level(), consensus::base_level);
     start({2}, older_level);
     expect_only_refusal(2, "upgrade this member");
     EXPECT_EQ(machine(0).roster().size(), 2U);
@@ -116,7 +116,7 @@ TEST_P(OlderPeers, AnOlderProcessTakesNoPartInAFounding) {
     EXPECT_FALSE(world_.leader());
     start({1}, current_level);
     expect_only_refusal(2, "upgrade this member");
-    EXPECT_EQ(machine(0).level(), current_level);
+    EXPECT_EQ(machine(0).level(), consensus::base_level);
 }
 
 TEST_P(OlderPeers, AnUpdatedMemberStopsBesideOlderOnesAndCanGoBack) {

@@ -23,10 +23,11 @@ std::optional<Error> find_problem_in_topic(std::string_view topic) {
                      " bytes: expected at most 1024 bytes and no zero byte"};
 }
 
-std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout) {
+std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout,
+ const char* what = "topic") {
     constexpr std::size_t longest = consensus::StateMachine::max_topic_bytes;
     if (topic.size() > longest) {
-        return Error{ErrorCode::too_large, "topic of " + std::to_string(topic.size()) +
+        return Error{ErrorCode::too_large, std::string(what) + " of " + std::to_string(topic.size()) +
                                                " bytes exceeds the limit of " +
                                                std::to_string(longest) + " bytes"};
     }
@@ -86,7 +87,10 @@ template <class Command>
 std::size_t user_bytes_of(const Command& command) {
     if constexpr (requires { command.for_machine; }) {
         if (command.for_machine) {
-            return consensus::AddressedCommand::read(command.data.view())->command.size();
+            const std::string_view bytes =
+                consensus::AddressedCommand::read(command.data.view())->command;
+            return command.is_numbered ? consensus::NumberedCommand::read(bytes)->command.size()
+                                       : bytes.size();
         }
     }
     return command.data.size();
@@ -185,6 +189,16 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
             given_data = std::exchange(command.data, {});
     }
     if (auto refusal = find_refusal(on_result != nullptr)) return Request(std::move(refusal));
+    if constexpr (requires { command.machine; }) {
+        // A proposal stays outstanding until its decision, which may need this member's vote.
+        const std::size_t bound = options_.mailbox_commands;
+        if (!command.machine.empty() && 2 * outstanding_->unanswered() >= bound) {
+            lock.unlock();
+            return Error{ErrorCode::would_block,
+                         "cannot propose while half of mailbox_commands (" + std::to_string(bound) +
+                             ") requests are outstanding: retry when some have completed"};
+        }
+    }
     auto& entry = accept(std::move(done), topic, given_data.view());
     if constexpr (has_data) {
         if (!entry.data.empty()) command.data = Payload(entry.data, nullptr);
@@ -420,6 +434,18 @@ Request Group::Impl::retry(RequestId request, Completion done) {
 Request Group::Impl::submit(io::SendOrdered command, Completion done) {
     command.for_machine = true;
     return issue(std::move(command), std::move(done));
+}
+
+Request Group::Impl::propose(std::string machine, std::string_view command,
+                             const VoteOptions& options, Completion done) {
+    if (auto problem = find_problem_in_vote(command, options.timeout, "proposed command"))
+        return *problem;
+    io::StartPoll poll{.topic = {},
+                       .kind = options.kind,
+                       .timeout = options.timeout,
+                       .min_yes = options.min_yes,
+                       .machine = std::move(machine)};
+    return issue(std::move(poll), std::move(done), command);
 }
 
 Request Group::Impl::sync_replica(std::shared_ptr<const group::MachineReplica> replica,

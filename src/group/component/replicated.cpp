@@ -40,28 +40,27 @@ public:
     }
 
     Request submit(Group::Impl& group, std::string_view command, bool as_leader, Completion done) {
-        if (replica_->signals().removed) {
-            return Error{ErrorCode::lost, "cannot submit a command, because the state machine \"" +
-                                              replica_->name() + "\" has been removed"};
+        if (auto refusal = check_accepts_commands()) return std::move(*refusal);
+        return send(group, {replica_->name(), command}, as_leader, std::move(done));
+    }
+    Request submit_once(Group::Impl& group, const consensus::NumberedCommand& command,
+                        Completion done) {
+        constexpr std::size_t longest = consensus::NumberedCommand::max_source_bytes;
+        if (command.source.empty() || command.source.size() > longest) {
+            return Error{ErrorCode::bad_argument,
+                         "invalid source name of " + std::to_string(command.source.size()) +
+                             " bytes: expected 1 to " + std::to_string(longest) + " bytes"};
         }
-        if (!replica_->accepts_commands()) {
-            return Error{ErrorCode::machine_failed,
-                         "cannot submit a command, because the replica of \"" + replica_->name() +
-                             "\" has no valid state: wait until it is current"};
-        }
-        const consensus::AddressedCommand addressed{replica_->name(), command};
-        const auto send = [&](Payload data) {
-            return group.submit({.data = std::move(data), .as_leader = as_leader}, std::move(done));
-        };
-        if (addressed.size() <= preallocated_message_bytes) {
-            char bytes[preallocated_message_bytes];
-            addressed.write(bytes);
-            return send(Payload({bytes, addressed.size()}, nullptr));
-        }
-        auto bytes = base::shared_array_for_overwrite<char, std::allocator>(addressed.size());
-        addressed.write(bytes.get());
-        const std::string_view view(bytes.get(), addressed.size());
-        return send(Payload(view, std::move(bytes)));
+        if (command.sequence == 0)
+            return Error{ErrorCode::bad_argument, "invalid sequence number 0: expected 1 or more"};
+        if (auto refusal = check_accepts_commands()) return std::move(*refusal);
+        const std::string name = replica_->name() + consensus::AddressedCommand::numbered_mark;
+        return send(group, {name, command.encode()}, false, std::move(done));
+    }
+    Request propose(Group::Impl& group, std::string_view command, const VoteOptions& options,
+                    Completion done) {
+        if (auto refusal = check_accepts_commands()) return std::move(*refusal);
+        return group.propose(replica_->name(), command, options, std::move(done));
     }
     Request remove(Group::Impl& group, Completion done) {
         // If this replica's machine was already removed, a new machine may have taken its name. To
@@ -77,6 +76,35 @@ public:
     }
 
 private:
+    std::optional<Error> check_accepts_commands() const {
+        if (replica_->signals().removed) {
+            return Error{ErrorCode::lost, "cannot submit a command, because the state machine \"" +
+                                              replica_->name() + "\" has been removed"};
+        }
+        if (replica_->accepts_commands()) return std::nullopt;
+        return Error{ErrorCode::machine_failed,
+                     "cannot submit a command, because the replica of \"" + replica_->name() +
+                         "\" has no valid state: wait until it is current"};
+    }
+    static Request send(Group::Impl& group, const consensus::AddressedCommand& addressed,
+                        bool as_leader, Completion done) {
+        const auto issue = [&](Payload data) {
+            return group.submit({.data = std::move(data),
+                                 .as_leader = as_leader,
+                                 .is_numbered = addressed.is_numbered()},
+                                std::move(done));
+        };
+        if (addressed.size() <= preallocated_message_bytes) {
+            char bytes[preallocated_message_bytes];
+            addressed.write(bytes);
+            return issue(Payload({bytes, addressed.size()}, nullptr));
+        }
+        auto bytes = base::shared_array_for_overwrite<char, std::allocator>(addressed.size());
+        addressed.write(bytes.get());
+        const std::string_view view(bytes.get(), addressed.size());
+        return issue(Payload(view, std::move(bytes)));
+    }
+
     const std::shared_ptr<const Group::Impl::Link> link_;
     const std::shared_ptr<group::MachineReplica> replica_;
     const std::optional<Error> rejection_;  ///< the reason if an argument was invalid
@@ -105,6 +133,25 @@ Request Replicated::submit_as_leader(std::string_view command, Completion done) 
     if (!impl_) return moved_replicated();
     return impl_->request(
         [&](Group::Impl& group) { return impl_->submit(group, command, true, std::move(done)); });
+}
+
+Request Replicated::submit_once(std::string source, std::uint64_t sequence, std::string command,
+                                Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request([&](Group::Impl& group) {
+        return impl_->submit_once(group, {source, sequence, command}, std::move(done));
+    });
+}
+
+std::uint64_t Replicated::last_sequence(std::string_view source) const {
+    return impl_ ? impl_->replica().last_sequence(source) : 0;
+}
+
+Request Replicated::propose(std::string command, VoteOptions options, Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request([&](Group::Impl& group) {
+        return impl_->propose(group, command, options, std::move(done));
+    });
 }
 
 Request Replicated::retry(RequestId request, Completion done) {

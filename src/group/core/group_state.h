@@ -34,6 +34,7 @@ struct CarriedState {
     registry::Registry registry;
     wire::LogEnd as_of;
     consensus::UserMachines machines = {};
+    std::uint16_t level = 0;  ///< The protocol level that `machines` need.
 };
 
 struct GroupState {
@@ -95,6 +96,13 @@ struct GroupState {
     /// Returns the epoch that applies once the whole log is applied. This member must be in an
     /// incarnation.
     std::uint64_t latest_epoch() const;
+    /// Like latest_epoch(), for the protocol level.
+    std::uint16_t latest_level() const;
+    /// Returns the protocol level that a peer must support in order to use this member's state.
+    std::uint16_t level() const {
+        if (machine) return machine->level();
+        return inheritance ? inheritance->level : std::uint16_t{0};
+    }
     raft::Term term() const { return raft ? raft->term() : 0; }
     MemberId leader() const { return raft ? raft->leader() : MemberId{}; }
     /// Returns whether this member is the Raft leader.
@@ -103,6 +111,9 @@ struct GroupState {
     /// Calls `visit` for each command in the log that is not yet applied, in log order. Skips
     /// application entries. This member must be in an incarnation.
     void for_each_unapplied(const std::function<void(const consensus::Command&)>& visit) const;
+    /// Returns the number of unapplied OpenPoll entries, including proposals. This member must be
+    /// in an incarnation.
+    std::size_t count_unapplied_polls() const;
 };
 
 /// The callback by which Founding and Joining make the loop enter an incarnation. `snapshot` and

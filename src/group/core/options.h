@@ -115,9 +115,15 @@ struct LoopOptions {
         (sizeof(std::size_t) < 8 ? 0
                                  : registry::max_image_bytes + consensus::UserMachines::max_bytes) +
         (1 << 30));
-    /// The protocol level that this member announces, requires of its peers, and raises its group
-    /// to. Only tests lower it, to stand in for an older process.
+    /// The highest protocol level that this member supports and announces. Only tests lower it, to
+    /// stand in for an older process.
     std::uint16_t level = consensus::newest_level;
+    /// Returns the level to which this member raises every group that it leads.
+    std::uint16_t base_level() const { return std::min(level, consensus::base_level); }
+    /// Returns the level that a peer must announce while this member's state has `group_level`.
+    std::uint16_t required_level(std::uint16_t group_level) const {
+        return std::clamp(group_level, base_level(), level);
+    }
     LoopProbe probe;
     /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
     base::Nanos drain_timeout = std::chrono::seconds(1);

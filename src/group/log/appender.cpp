@@ -55,9 +55,9 @@ bool is_for_machine(const consensus::Command& command) {
                               : std::holds_alternative<consensus::ControlMachine>(command);
 }
 
-/// Returns the entry kind for `command`. Ordered messages, registry changes, client sessions and
-/// checkpoints are `application` entries, whose data witnesses do not receive. All other commands
-/// are replicated to witnesses in full.
+/// Returns the entry kind for `command`. Ordered messages, proposals, registry changes, client
+/// sessions and checkpoints are `application` entries, whose data witnesses do not receive. All
+/// other commands are replicated to witnesses in full.
 raft::EntryKind kind_of(const consensus::Command& command) {
     const bool is_of_clients =
         base::is_one_of<consensus::OpenClient, consensus::CloseClient>(command);
@@ -66,7 +66,27 @@ raft::EntryKind kind_of(const consensus::Command& command) {
                : raft::EntryKind::command;
 }
 
+/// Returns the member and the request number of a command that needs protocol level 8.
+std::pair<MemberId, RequestId> origin_of(const consensus::Command& command) {
+    if (const auto* poll = std::get_if<consensus::OpenPoll>(&command))
+        return {poll->requester, poll->request};
+    const auto& message = std::get<consensus::OrderedMessage>(command);
+    return {message.from, message.request};
+}
+
+/// Returns the reply that rejects such a command. Only a refusal has a reason that the requester
+/// cannot infer from the error code.
+wire::ProposalReply rejection_of(RequestId request, Error error) {
+    return {request, error.code, error.code == ErrorCode::refused ? std::move(error.message) : ""};
+}
+
 }  // namespace
+
+Error member_lacks_level_8(const std::string& name) {
+    return {ErrorCode::refused,
+            "propose() and submit_once() need protocol level 8, which the member \"" + name +
+                "\" has not announced: update it to Quorate 0.5.0 or later, or stop it"};
+}
 
 /// Commands are deferred in three cases:
 /// - The protocol level has yet to be raised, and a command may need it.
@@ -118,6 +138,10 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         }
     }
     if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
+    if (needs_level_8(command)) {
+        if (awaits_announcements()) return defer(command, bytes);
+        if (auto refusal = adopt_level_8()) return refusal;
+    }
     return take_now(command, bytes);
 }
 
@@ -173,14 +197,14 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
 }
 
 bool Appender::awaits_level() const {
-    return group_.machine->level() < context_.options.level && raised_in_ != group_.term();
+    return group_.machine->level() < context_.options.base_level() && raised_in_ != group_.term();
 }
 
-/// Appends a RaiseLevel once every present member has announced this leader's level. OlderPeers
+/// Appends a RaiseLevel once every present member has announced the base level. OlderPeers
 /// queries those that have not, and checks an absent voter when it returns.
 void Appender::raise_level() {
     if (!awaits_level() || !is_open()) return;
-    const consensus::RaiseLevel raise{context_.options.level};
+    const consensus::RaiseLevel raise{context_.options.base_level()};
     const auto has_announced = [&](MemberId id) {
         return id == context_.self || peers_.level_of(id) >= raise.level;
     };
@@ -192,6 +216,65 @@ void Appender::raise_level() {
             is_ready &= has_announced(join->member.id);
     });
     if (is_ready && !put_in(kind_of(raise), consensus::encode(raise))) raised_in_ = group_.term();
+}
+
+std::uint16_t Appender::log_level() {
+    if (std::exchange(log_level_in_, group_.term()) != group_.term())
+        log_level_ = group_.latest_level();
+    return std::max(log_level_, group_.machine->level());
+}
+
+/// Returns whether `command` needs protocol level 8, and the log has yet to adopt that.
+bool Appender::needs_level_8(const consensus::Command& command) {
+    return log_level() < consensus::level_of_exactly_once && consensus::needs_exactly_once(command);
+}
+
+/// Returns the listed and joining members that may be running, and have not announced level 8.
+std::vector<MemberRecord> Appender::members_below_level_8() const {
+    std::vector<MemberRecord> members;
+    const auto check = [&](const MemberRecord& member) {
+        const MemberId id = member.id;
+        const std::uint16_t level =
+            id == context_.self ? context_.options.level : peers_.level_of(id);
+        if (level < consensus::level_of_exactly_once && !peers_.is_dead(id) && !peers_.is_older(id))
+            members.push_back(member);
+    };
+    std::ranges::for_each(group_.roster(), check);
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        if (const auto* join = std::get_if<consensus::Join>(&command)) check(join->member);
+    });
+    return members;
+}
+
+/// Returns whether the adoption of level 8 depends only on members whose levels are unknown, and
+/// queries those. The wait is short and rare, because all later commands wait too.
+bool Appender::awaits_announcements() {
+    const std::vector<MemberRecord> members = members_below_level_8();
+    const auto is_unknown = [this](const MemberRecord& member) {
+        return member.id != context_.self && peers_.level_of(member.id) == 0;
+    };
+    if (members.empty() || !std::ranges::all_of(members, is_unknown)) return false;
+    const Nanos now = context_.now();
+    if (announcements_due_ + request_timeout < now)
+        announcements_due_ = now + std::min(context_.timing().election_max, request_timeout / 2);
+    for (const MemberRecord& member : members)
+        peers_.request_reply(sender_.endpoint_of(member.id), now,
+                             now - context_.timing().heartbeat);
+    return now < announcements_due_;
+}
+
+/// Appends a RaiseLevel, or returns an error that names a member which prevents that. A member that
+/// has sent this leader nothing counts as absent, and OlderPeers checks it when it returns.
+std::optional<Error> Appender::adopt_level_8() {
+    for (const MemberRecord& member : members_below_level_8()) {
+        if (member.id == context_.self || peers_.level_of(member.id) != 0 ||
+            peers_.is_present(member.id))
+            return member_lacks_level_8(member.name);
+    }
+    const consensus::RaiseLevel raise{consensus::level_of_exactly_once};
+    if (auto error = put_in(kind_of(raise), consensus::encode(raise))) return error;
+    log_level_ = raise.level;
+    return std::nullopt;
 }
 
 std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
@@ -226,25 +309,44 @@ void Appender::append(const consensus::Command& command) {
         unapplied_.emplace(std::move(key), group_.raft->log().last_index()).first);
 }
 
-void Appender::take_early() {
+std::vector<wire::ProposalReply> Appender::take_early() {
+    std::vector<wire::ProposalReply> own_rejections;
     raise_level();
     if (!unapplied_.empty()) prune_unapplied();
-    if (early_.empty() && unstamped_.empty()) return;
+    if (early_.empty() && unstamped_.empty()) return own_rejections;
     drop_queues_of_earlier_term();
-    if (!is_open()) return;
+    if (!is_open()) return own_rejections;
     // Retry the commands that are waiting for a timestamp. take_now() puts a command back into
     // unstamped_ if it must wait longer.
     for (consensus::Command& command : std::exchange(unstamped_, {})) {
         Payload bytes;
         (void)take_now(command, bytes);
     }
-    if (group_.raft->commit_index() == 0 || awaits_level()) return;
+    if (group_.raft->commit_index() == 0 || awaits_level()) return own_rejections;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
+        auto command = consensus::decode(early_.front());
+        const bool raises_level = command && needs_level_8(*command);
+        if (raises_level && awaits_announcements()) break;
         Payload bytes = std::move(early_.front());
         early_.pop_front();
         early_bytes_ -= bytes.size();
-        // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
-        if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
+        if (auto refusal = raises_level ? adopt_level_8() : std::nullopt) {
+            const auto [requester, request] = origin_of(*command);
+            reject(requester, rejection_of(request, std::move(*refusal)), own_rejections);
+        } else if (command) {
+            // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
+            (void)take_now(*command, bytes);
+        }
+    }
+    return own_rejections;
+}
+
+void Appender::reject(MemberId requester, wire::ProposalReply reply,
+                      std::vector<wire::ProposalReply>& own_rejections) {
+    if (requester == context_.self) {
+        own_rejections.push_back(std::move(reply));
+    } else {
+        sender_.send_to(requester, std::move(reply));
     }
 }
 
@@ -258,15 +360,7 @@ std::vector<wire::ProposalReply> Appender::take_measured() {
         consensus::Command command = retime;
         Payload bytes;
         const std::optional<Error> error = take(command, bytes);
-        if (!error) continue;
-        wire::ProposalReply reply;
-        reply.request = retime.request;
-        reply.error = error->code;
-        if (retime.requester == context_.self) {
-            own_rejections.push_back(reply);
-        } else {
-            sender_.send_to(retime.requester, reply);
-        }
+        if (error) reject(retime.requester, {retime.request, error->code}, own_rejections);
     }
     return own_rejections;
 }
@@ -279,17 +373,18 @@ void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& p
         return;
     }
     Payload bytes = proposal.command;
-    auto* message = std::get_if<consensus::OrderedMessage>(&*command);
-    if (message != nullptr && message->for_machine) {
-        message->sent_ns = context_.clock.realtime().count();
+    if (std::int64_t* const timestamp = consensus::command_timestamp_of(*command)) {
+        *timestamp = context_.clock.realtime().count();
         bytes = {};
     }
     wire::ProposalReply reply;
     reply.request = proposal.request;
     if (!is_open()) {
         reply.error = ErrorCode::no_leader;
-    } else if (const auto error = take(*command, bytes)) {
+    } else if (auto error = take(*command, bytes)) {
         reply.error = error->code;
+        if (consensus::needs_exactly_once(*command))
+            reply = rejection_of(proposal.request, std::move(*error));
     } else {
         return;
     }

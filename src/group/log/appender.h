@@ -28,12 +28,15 @@
 
 namespace quorate::group {
 
+/// Returns the error for a request that needs protocol level 8, which the member `name` lacks.
+Error member_lacks_level_8(const std::string& name);
+
 /// Appends commands to the leader's log, whether they come from the leader, its component or a
 /// follower. It timestamps commands, batches the votes of a poll, and rejects commands that exceed
 /// the group's limits.
 class Appender {
 public:
-    Appender(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
+    Appender(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
              const ActionClocks& clocks, PollManager& polls)
         : context_(context),
           group_(group),
@@ -61,11 +64,14 @@ public:
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
     /// Appends the commands that take() has queued, until this loop iteration's limit on copied
     /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
-    /// commit. Also raises the protocol level. Call it in every loop iteration.
-    void take_early();
+    /// commit. Also raises the protocol level. Returns this member's commands that are refused
+    /// because of that level. Call it in every loop iteration.
+    std::vector<wire::ProposalReply> take_early();
     /// Accepts or rejects each queued Retime for which the round trips are now known. Sends the
     /// rejections to followers, and returns those of this member. Call it in every loop iteration.
     std::vector<wire::ProposalReply> take_measured();
+    /// Returns the protocol level at the end of the log. This member must be the leader.
+    std::uint16_t log_level();
     RoundTrips& round_trips() { return round_trips_; }
 
     void check_invariants() const;  ///< Defined in tests/invariants.
@@ -77,10 +83,16 @@ private:
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     bool awaits_level() const;
     void raise_level();
+    bool needs_level_8(const consensus::Command& command);
+    bool awaits_announcements();
+    std::optional<Error> adopt_level_8();
+    std::vector<MemberRecord> members_below_level_8() const;
+    void reject(MemberId requester, wire::ProposalReply reply,
+                std::vector<wire::ProposalReply>& own_rejections);
 
     Context& context_;
     const GroupState& group_;
-    const Peers& peers_;
+    Peers& peers_;
     FrameSender& sender_;
     const ActionClocks& clocks_;
     PollManager& polls_;
@@ -100,6 +112,11 @@ private:
     base::RecyclingDeque<decltype(unapplied_)::iterator> unapplied_by_index_;
     raft::Term early_in_ = 0;   ///< The term in which the containers above were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
+    /// The highest level that the log of the term `log_level_in_` adopts.
+    std::uint16_t log_level_ = 0;
+    raft::Term log_level_in_ = 0;
+    /// The end of the latest wait for members to announce their levels.
+    Nanos announcements_due_ = base::long_ago;
 };
 
 /// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,

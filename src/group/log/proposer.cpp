@@ -73,6 +73,12 @@ void Proposer::ask(RequestId request, consensus::Command command, base::Nanos de
     }
 }
 
+void Proposer::open_proposal(consensus::OpenPoll poll, base::Nanos deadline) {
+    const RequestId serial = poll.request;
+    poll.proposal->settled_below = settled_below(serial);
+    ask(serial, std::move(poll), deadline);
+}
+
 std::optional<Error> Proposer::propose(consensus::Command command) {
     return propose(Origin{}, std::move(command));
 }
@@ -211,8 +217,9 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     if (!serial) {
         context_.failed(
             again.request, ErrorCode::too_late,
-            "cannot retry the request: only a recent ordered message, command or registry change "
-            "can be retried, and only until its final outcome is reported or the group is reset");
+            "cannot retry the request: only a recent ordered message, command, proposal or "
+            "registry change can be retried, and only until its final outcome is reported or the "
+            "group is reset");
         return;
     }
     const Retries::Unknown& unknown = inside_.retries.at(*serial);
@@ -234,6 +241,7 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     }
     if (auto* message = std::get_if<consensus::OrderedMessage>(&*command)) message->again = true;
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&*command)) change->again = true;
+    if (auto* poll = std::get_if<consensus::OpenPoll>(&*command)) poll->proposal->again = true;
     const auto error =
         propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
     if (error) {
@@ -307,12 +315,12 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     pending.has_parts = change != nullptr && !change->parts.empty();
     pending.is_retime = std::holds_alternative<consensus::Retime>(command);
     const bool can_be_repeated = consensus::can_be_repeated(command);
-    auto* message = std::get_if<consensus::OrderedMessage>(&command);
-    if (message != nullptr && message->for_machine && leads)
-        message->sent_ns = context_.clock.realtime().count();
+    if (std::int64_t* const timestamp = leads ? consensus::command_timestamp_of(command) : nullptr)
+        *timestamp = context_.clock.realtime().count();
     Payload bytes;
     if (staged != nullptr) {
-        consensus::write_ordered_head(*message, staged->header());
+        consensus::write_ordered_head(std::get<consensus::OrderedMessage>(command),
+                                      staged->header());
         bytes = staged->padded();
     }
     if (leads) {
@@ -331,7 +339,7 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
 void Proposer::on_turn() {
     go_on_with_changes();
     if (inside_.appender == nullptr) return;
-    inside_.appender->take_early();
+    for (const wire::ProposalReply& reply : inside_.appender->take_early()) refused(reply);
     for (const wire::ProposalReply& reply : inside_.appender->take_measured()) refused(reply);
 }
 
@@ -348,6 +356,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
         ++context_.drops.stale;
         return;
     }
+    if (!reply.reason.empty()) return refuse(reply.request, *ended, reply.error, reply.reason);
     if (reply.error == ErrorCode::refused && ended->is_retime) {
         return refuse(reply.request, *ended, reply.error,
                       "election_min is too short for the leader's round trip to a quorum, which "
@@ -376,7 +385,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
 /// a duplicate of the rejected attempt still reaches the leader.
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
-    if (request.has_copy) return requests_.add(serial, request);
+    if (request.has_copy || request.is_open) return requests_.add(serial, request);
     const auto command = consensus::decode(request.command);
     const bool change = command && std::holds_alternative<consensus::ChangeRegistry>(*command);
     if (request.component_request != serial || change)
@@ -390,8 +399,16 @@ void Proposer::settled(MemberId requester, RequestId request, PollId poll) {
 }
 
 void Proposer::failed(MemberId requester, RequestId request, const Error& error) {
-    if (requester != context_.self || !requests_.end(request)) return;
-    context_.failed(request, error.code, error.message);
+    if (requester == context_.self) applied(RequestDone{request, error, 0, {}});
+}
+
+void Proposer::opened(const consensus::Poll& proposal) {
+    if (proposal.requester != context_.self) return;
+    const RequestId serial = proposal.proposal->request;
+    std::optional<Requests::Pending> pending = requests_.end(serial);
+    if (!pending) return;
+    if (!std::exchange(pending->is_open, true)) pending->deadline += proposal.timeout;
+    requests_.add(serial, std::move(*pending));
 }
 
 void Proposer::applied(RequestDone done, bool is_repeated) {
@@ -449,7 +466,10 @@ void Proposer::fail_all(std::vector<Requests::Ended> requests, std::string_view 
             inside_.retries.keep(ended.serial, ended.pending, context_.now());
         }
         context_.failed(ended.pending.component_request, ErrorCode::unknown_outcome,
-                        std::string(why));
+                        ended.pending.is_open
+                            ? "the proposal's poll has opened, but this member has not learned its "
+                              "outcome: call retry(), which opens no second poll"
+                            : std::string(why));
     }
 }
 

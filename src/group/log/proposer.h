@@ -52,6 +52,9 @@ public:
     /// be proposed. The request times out at `deadline`, or after request_timeout if that is
     /// earlier.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
+    /// Like ask(), for a poll with OpenPoll::proposal. The request stays pending while the poll is
+    /// open, and can be retried.
+    void open_proposal(consensus::OpenPoll poll, base::Nanos deadline);
     /// Proposes an ordered message. `staged` is null, or a copy of the message's data with
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
@@ -96,9 +99,12 @@ public:
     /// Completes `request` successfully if `requester` is this member and the request is pending.
     void settled(MemberId requester, RequestId request, PollId poll = {});
     void failed(MemberId requester, RequestId request, const Error& error);
-    /// Completes an ordered message or registry change. `done.request` is the request number in the
-    /// log entry, which for a retry is the original request's number. Pass true for `is_repeated`
-    /// if an earlier entry had the same request number.
+    /// Extends the deadline of this member's pending proposal, whose poll is open, by the poll's
+    /// timeout. Does nothing if the proposal is another member's.
+    void opened(const consensus::Poll& proposal);
+    /// Completes an ordered message, proposal or registry change. `done.request` is the request
+    /// number in the log entry, which for a retry is the original request's number. Pass true for
+    /// `is_repeated` if an earlier entry had the same request number.
     void applied(RequestDone done, bool is_repeated = false);
     /// Fails a request whose entry was skipped as too old or overtaken. A late copy of the first
     /// attempt (`is_retry` is false) does not fail a pending retry, which may still be applied.

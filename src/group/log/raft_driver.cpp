@@ -10,6 +10,20 @@ namespace quorate::group {
 
 namespace {
 
+/// Returns whether `output` persists a snapshot of protocol level 8, or the entry that adopts it.
+bool adopts_level_8(const raft::Output& output) {
+    if (output.snapshot &&
+        codec::LoadedImage::in(*output.snapshot).machine().level() > consensus::base_level)
+        return true;
+    // The encoding is deterministic, so the other entries need not be decoded.
+    static const std::string* const raise = new std::string(
+        consensus::encode(consensus::RaiseLevel{consensus::level_of_exactly_once}).view());
+    for (const raft::Entry& entry : output.entries) {
+        if (entry.kind == raft::EntryKind::command && entry.data.view() == *raise) return true;
+    }
+    return false;
+}
+
 /// Returns the bytes of log entries or snapshot data that `message` carries.
 std::size_t log_bytes_in(const raft::Message& message) {
     std::size_t bytes = 0;
@@ -163,11 +177,13 @@ void RaftDriver::apply(const raft::Entry& entry) {
     if (entry.kind == raft::EntryKind::configuration) context_.status_changed();
     if (!codec::changes_state(entry, context_.options.member.role)) return;
     applied_bytes_ += entry.data.size();
+    const std::uint16_t level = group_.machine->level();
     for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data)) {
         if (!is_covered_by_snapshot(effect)) last_event_index_ = entry.index;
         if (is_reported_to_component(effect)) note_event(entry.index);
         steps_.take_effect(effect);
     }
+    if (group_.machine->level() != level) context_.status_changed();
 }
 
 void RaftDriver::note_event(raft::Index index) {
@@ -273,12 +289,14 @@ void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
 
 // ---- disk writes ----
 
-void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation) {
+void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation,
+                   std::uint16_t level) {
     if (store_ == nullptr) return;
     store_->write(++number_, {.self = self,
                               .hard_state = raft::HardState{},
                               .received = raft_.log().snapshot(),
-                              .incarnation = incarnation});
+                              .incarnation = incarnation,
+                              .needs_level_8 = level > consensus::base_level});
     raft_.begins_unsaved(now);
     waiting_.push_back({number_, raft_.log().last_index(), 0, {}});
 }
@@ -297,11 +315,13 @@ void Writes::add(base::Moment now, raft::Output& output) {
         const raft::Index applied_index =
             output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
         stored_applied_ = std::max(stored_applied_, applied_index);
+        const bool needs_level_8 = adopts_level_8(output);
         store_->write(++number_, {.hard_state = output.hard_state,
                                   .received = output.snapshot,
                                   .truncate_from = output.truncate_from,
                                   .entries = std::move(output.entries),
-                                  .applied = applied_index});
+                                  .applied = applied_index,
+                                  .needs_level_8 = needs_level_8});
     }
     waiting_.push_back({number_, output.last_persisting, raft_.term(),
                         std::exchange(output.send_after_persist, {})});

@@ -41,7 +41,9 @@ public:
 
     /// Writes this member's id and the initial snapshot. Call it first after founding or joining an
     /// incarnation, but not after recovering one from disk.
-    void begin(base::Moment now, MemberId self, IncarnationId incarnation);
+    /// `level` is the snapshot's protocol level.
+    void begin(base::Moment now, MemberId self, IncarnationId incarnation,
+               std::uint16_t level = consensus::founding_level);
 
     void add(base::Moment now, raft::Output& output);
     /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
@@ -129,7 +131,9 @@ public:
 
     /// Persists the initial state. Call it first after founding or joining an incarnation, but not
     /// after recovering one from disk.
-    void begin() { writes_.begin(context_.time, context_.self, group_.incarnation()); }
+    void begin() {
+        writes_.begin(context_.time, context_.self, group_.incarnation(), group_.machine->level());
+    }
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {

@@ -42,6 +42,9 @@ public:
         /// original is rejected.
         bool has_copy = false;
         bool is_retime = false;  ///< True if the request changes the group's timing.
+        /// True once the request's proposal has opened its poll. The request then waits for the
+        /// decision, even in later terms.
+        bool is_open = false;
     };
     struct Ended {
         RequestId serial = 0;
@@ -52,9 +55,10 @@ public:
     void add(RequestId serial, Pending pending) { pending_.add(serial, std::move(pending)); }
     /// Removes and returns a request. Returns nullopt if the request is not pending.
     std::optional<Pending> end(RequestId serial) { return pending_.take(serial); }
-    /// Removes and returns the requests that were proposed before `term`.
+    /// Removes and returns the requests that were proposed before `term`, except open proposals.
     std::vector<Ended> end_before_term(raft::Term term) {
-        return end_if([&](const Pending& pending) { return pending.term < term; });
+        return end_if(
+            [&](const Pending& pending) { return pending.term < term && !pending.is_open; });
     }
     std::vector<Ended> end_due(base::Nanos now) {
         return end_if([&](const Pending& pending) { return pending.deadline <= now; });

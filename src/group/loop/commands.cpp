@@ -38,6 +38,12 @@ bool waits_for_join(const io::Command& command) {
                             io::SetReady, io::ContinueAlone>(command);
 }
 
+bool is_of_level_8(const io::Command& command) {
+    if (const auto* poll = std::get_if<io::StartPoll>(&command)) return !poll->machine.empty();
+    const auto* message = std::get_if<io::SendOrdered>(&command);
+    return message != nullptr && message->is_numbered;
+}
+
 /// Returns the data of an unreplicated message, question or answer, which is put into a frame as it
 /// is. Returns null for any other command, including Publish.
 Payload* unencoded_data_of(io::Command& command) {
@@ -67,6 +73,16 @@ struct CommandHandler::Commands {
                             std::move(command.data), command.leader_term);
     }
 
+    /// Fails `request` and returns false if the leader could not even refuse a command of level 8.
+    bool check_level_8(RequestId request) const {
+        if (!handler.doubts_leader_level() || parts.proposer.check_can_commit()) return true;
+        const MemberId leader = parts.group.leader();
+        const MemberRecord* record = parts.group.find(leader);
+        context.failed(request,
+                       member_lacks_level_8(record != nullptr ? record->name : leader.hex()));
+        return false;
+    }
+
     void operator()(io::SendOrdered& command) const {
         if (context.options.member.role == Role::witness) {
             context.failed(
@@ -76,10 +92,13 @@ struct CommandHandler::Commands {
                     : "a witness cannot send ordered messages: it stores no application data");
             return;
         }
+        if (command.is_numbered && !check_level_8(command.request)) return;
         if (command.for_machine && parts.inside) {
-            parts.inside->checkpoints.before_command(
-                command.request, staged != nullptr ? staged->data().view() : command.data.view(),
-                parts.mailbox.replicas());
+            const auto addressed = consensus::AddressedCommand::read(
+                staged != nullptr ? staged->data().view() : command.data.view());
+            if (addressed)
+                parts.inside->checkpoints.before_command(command.request, *addressed,
+                                                         parts.mailbox.replicas());
         }
         parts.proposer.send_ordered(command, deadline, staged);
     }
@@ -129,8 +148,8 @@ struct CommandHandler::Commands {
     }
 
     template <class Asked>
-    void open_poll(const Asked& asked, PollId id,
-                   std::optional<consensus::ActionTerms> action = {}) const {
+    void open_poll(const Asked& asked, PollId id, std::optional<consensus::ActionTerms> action = {},
+                   std::optional<consensus::ProposalTerms> proposal = {}) const {
         consensus::OpenPoll poll{.poll = id,
                                  .requester = context.self,
                                  .request = asked.request,
@@ -138,16 +157,30 @@ struct CommandHandler::Commands {
                                  .kind = asked.kind,
                                  .timeout = asked.timeout,
                                  .action = action,
-                                 .min_yes = asked.min_yes};
+                                 .min_yes = asked.min_yes,
+                                 .proposal = std::move(proposal)};
         if (parts.inside) {
             // A leader of 0.4.0 does not count the absent members. Any later one counts them again.
             allowing_for_pair(parts.group.machine->attendance(), parts.group).apply_to(poll);
         }
+        if (poll.proposal) return parts.proposer.open_proposal(std::move(poll), deadline);
         parts.proposer.ask(asked.request, std::move(poll), deadline);
     }
 
     void operator()(io::StartPoll& command) const {
-        open_poll(command, context.random.id<PollId>());
+        if (command.machine.empty()) return open_poll(command, context.random.id<PollId>());
+        if (context.options.member.role == Role::witness) {
+            return context.failed(
+                command.request, ErrorCode::bad_argument,
+                "a witness cannot propose commands: it stores no application data");
+        }
+        if (!check_level_8(command.request)) return;
+        if (parts.inside) {
+            parts.inside->checkpoints.before_command(
+                command.request, {command.machine, command.topic}, parts.mailbox.replicas());
+        }
+        open_poll(command, context.random.id<PollId>(), {},
+                  consensus::ProposalTerms{command.machine});
     }
 
     void operator()(io::SendVote& command) const {
@@ -430,10 +463,23 @@ bool CommandHandler::is_joining_first_group() const {
            });
 }
 
+/// Returns whether another member leads, and is not known to support protocol level 8.
+bool CommandHandler::doubts_leader_level() const {
+    return group_.leader() && !group_.leads() &&
+           std::max(group_.machine->level(), peers_.level_of(group_.leader())) <
+               consensus::level_of_exactly_once;
+}
+
 /// Returns whether a request must wait in `early_requests_`. All requests wait while this member
 /// joins for the first time. A timed action may also wait for the first measurement of the majority
-/// time (the median of the voters' wall clocks).
+/// time (the median of the voters' wall clocks), and a request of protocol level 8 for the
+/// leader's announcement of its level.
 bool CommandHandler::must_queue(const io::Command& command) const {
+    if (is_of_level_8(command) && doubts_leader_level() && !context_.life.is_leaving() &&
+        peers_.level_of(group_.leader()) == 0) {
+        parts_.discovery.verify(parts_.sender.endpoint_of(group_.leader()));
+        return true;
+    }
     const auto* action = std::get_if<io::RequestAction>(&command);
     return is_joining_first_group() ||
            (action != nullptr && group_.leader() && !context_.life.is_leaving() &&

@@ -90,8 +90,14 @@ struct EffectHandler::Effects {
     }
 
     void operator()(const consensus::Repeated& effect) const {
+        if (effect.poll) parts.inside->polls.applied_open_poll();
         if (effect.from != context.self) return;
-        if (effect.refused) {
+        if (effect.poll && !effect.refused) {
+            // If the poll's result is still known, a CommandStored effect has ended the request.
+            const consensus::Poll* poll = parts.group.machine->find_poll(effect.poll);
+            if (poll != nullptr && poll->proposal) return parts.proposer.opened(*poll);
+            parts.proposer.too_old(effect.request, effect.is_retry);
+        } else if (effect.refused) {
             parts.proposer.applied(
                 RequestDone{effect.request, original_was_rejected(), effect.index, {}});
         } else if (effect.index != 0) {
@@ -111,10 +117,11 @@ struct EffectHandler::Effects {
         if (effect.machine.size() == 0 && !effect.error) {
             parts.inside->checkpoints.on_removal(effect.request);
         }
-        parts.proposer.applied(effect.error
-                                   ? RequestDone{effect.request, std::move(effect.error), 0, {}}
-                                   : io::tagged_outcome(effect.request, effect.index,
-                                                        std::move(effect.machine), context.self));
+        parts.proposer.applied(
+            effect.error
+                ? RequestDone{effect.request, std::move(effect.error), 0, effect.poll}
+                : io::tagged_outcome(effect.request, effect.index, std::move(effect.machine),
+                                     context.self, effect.poll));
     }
 
     void operator()(const consensus::PollOpened& effect) const {
@@ -122,6 +129,7 @@ struct EffectHandler::Effects {
         if (effect.closed) {
             // The poll was decided as soon as it opened, so the component is not asked to vote.
             parts.poll_recorder.opened(*effect.closed);
+            if (effect.closed->proposal) return;
             return parts.proposer.settled(effect.closed->requester, effect.request, effect.poll);
         }
         const consensus::Poll* poll = parts.group.machine->find_poll(effect.poll);
@@ -132,7 +140,11 @@ struct EffectHandler::Effects {
         parts.armed_actions.opened(*poll);
         parts.inside->polls.opened(*poll);
         parts.poll_recorder.opened(*poll);
-        parts.proposer.settled(poll->requester, effect.request, poll->id);
+        if (poll->proposal) {
+            parts.proposer.opened(*poll);
+        } else {
+            parts.proposer.settled(poll->requester, effect.request, poll->id);
+        }
         if (poll->electorate.contains(context.self)) parts.inside->own_votes.ask(*poll);
         parts.inside->own_votes.cast_early();
     }

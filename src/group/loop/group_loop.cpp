@@ -278,11 +278,7 @@ void GroupLoop::Impl::check_component_data() {
 void GroupLoop::Impl::notice_leader() {
     if (!inside_) return;
     if (parts_.watch.begins_to_lead()) {
-        std::size_t polls_to_open = 0;
-        group_.for_each_unapplied([&](const consensus::Command& command) {
-            polls_to_open += std::holds_alternative<consensus::OpenPoll>(command) ? 1 : 0;
-        });
-        inside_->polls.begin_to_lead(polls_to_open);
+        inside_->polls.begin_to_lead(group_.count_unapplied_polls());
         parts_.timings.begins_to_lead();
     }
     if (const MemberId leader = parts_.watch.report_leader()) {

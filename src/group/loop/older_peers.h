@@ -1,5 +1,5 @@
-// Keeps this member apart from *older* processes, whose releases lack protocol level 7
-// (docs/internals/protocol.md, Older processes).
+// Keeps this member apart from *older* processes, whose releases lack protocol level 7, or the
+// higher level that the group has adopted (docs/internals/protocol.md, Older processes).
 //
 // An older process never reaches the rest of the loop, so it is no founder, voter or rival. It gets
 // only HelloReplies, and the refusal of its JoinRequest. A starting member stops if it finds that
@@ -36,15 +36,18 @@ public:
     /// Returns whether this member may accept Raft messages from `id`. If that depends on a
     /// release that is still unknown, returns false and queries `id`.
     bool may_hear(MemberId id);
-    /// Like may_hear(), but for sending.
-    bool may_send_to(MemberId id);
+    /// Like may_hear(), but for sending. On a leader, `log_level` is the protocol level at the end
+    /// of its log.
+    bool may_send_to(MemberId id, std::uint16_t log_level);
     /// Returns whether this starting member must not yet found, vote or request admission, because
     /// older processes may be running its group.
     bool delays_start() const;
 
 private:
     std::optional<std::string> take_reply(const wire::Header& from, const wire::HelloReply& reply);
-    bool has_announced(MemberId id);
+    std::uint16_t required_level() const { return context_.options.required_level(group_.level()); }
+    bool lacks(MemberId id, std::uint16_t level) const;
+    bool has_announced(MemberId id, std::uint16_t level);
     bool is_starting() const;
     bool is_below_level() const;
     bool knows_other_incarnation() const;

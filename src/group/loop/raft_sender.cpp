@@ -34,8 +34,10 @@ void RaftSender::send(const std::vector<raft::Outgoing>& messages) {
     bool built_with_tick = false;
     const bool is_stuck =
         group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_, *group_.raft);
+    const std::uint16_t log_level = group_.leads() && inside_ ? inside_->appender.log_level() : 0;
     for (const raft::Outgoing& outgoing : messages) {
-        if (!parts_.links.reaches(outgoing.to) || !parts_.older_peers.may_send_to(outgoing.to))
+        if (!parts_.links.reaches(outgoing.to) ||
+            !parts_.older_peers.may_send_to(outgoing.to, log_level))
             continue;
         // Let a member whose replies are lost time out (stuck_leader_watch.h).
         if (is_stuck &&

@@ -66,14 +66,12 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     }
 }
 
-void CheckpointDriver::before_command(RequestId request, std::string_view data,
+void CheckpointDriver::before_command(RequestId request, const consensus::AddressedCommand& command,
                                       std::span<const io::LocalReplica> replicas) {
-    const auto command = consensus::AddressedCommand::read(data);
     const consensus::UserMachines& machines = group_.machine->user_machines();
-    if (!command || !context_.life.is_joined() || machines.find(command->machine) != nullptr)
-        return;
-    const bool is_removal = command->machine.empty();
-    const std::string name(is_removal ? command->command : command->machine);
+    if (!context_.life.is_joined() || machines.find(command.name()) != nullptr) return;
+    const bool is_removal = command.machine.empty();
+    const std::string name(is_removal ? command.command : command.name());
     const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);
     Progress& progress = progress_[name];
     if (is_removal) {

@@ -37,10 +37,10 @@ public:
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Call it before proposing `data`, a consensus::AddressedCommand. If the command's machine
+    /// Call it before proposing `command`, or a poll on it. If the command's machine
     /// does not exist, proposes its creation, unless that would undo a removal (see may_create()).
     /// If the command removes a machine, records `request` for on_removal().
-    void before_command(RequestId request, std::string_view data,
+    void before_command(RequestId request, const consensus::AddressedCommand& command,
                         std::span<const io::LocalReplica> replicas);
     /// Call it when `request` has been applied. If this member's replica sent the request to remove
     /// its machine, sets that replica's ReplicaSignals::removed.

@@ -23,6 +23,12 @@ constexpr std::uint64_t max_first_snapshots = 3;
 
 }  // namespace
 
+Error unknown_numbered_outcome() {
+    return {ErrorCode::unknown_outcome,
+            "this member has no replica that knows whether the command was applied: call "
+            "submit_once() again with the same source and sequence number"};
+}
+
 MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
                                StateMachine& machine, const ReplicatedOptions& options)
     : backend_(backend),
@@ -303,7 +309,11 @@ void MachineReplica::restore(const UserMachine& stored) {
     untouched_ = downgraded_ = is_placeholder_ = false;
     const io::RoundTrip previous = std::exchange(status_.round_trip, io::RoundTrip::exact);
     std::optional<std::string> failure;
-    if (control.snapshot_id != 0) {
+    std::string_view trailer = bytes.substr(state_bytes);
+    SourceTable sources;
+    if (!sources.read(trailer)) {
+        failure = "its table of sources is malformed";
+    } else if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
         // Record that the state now includes the snapshot's commands, even if verify_restore()
         // fails below. After a group reset, is_carried_over() needs this to detect lost commands.
@@ -332,7 +342,8 @@ void MachineReplica::restore(const UserMachine& stored) {
                           std::to_string(control.snapshot_id) + ": " + *failure +
                           "; this replica applies no commands until it accepts a snapshot");
     }
-    replies_.merge(bytes.substr(state_bytes));
+    sources_ = std::move(sources);
+    replies_.merge(trailer);
     cursor_ = stored.commands.begin();
     failed_.clear();
     digests_.restart(control.snapshot_id);
@@ -376,6 +387,9 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         bytes.substr(CommandRecord::header_bytes, static_cast<std::size_t>(record.command_bytes)),
         {record.index, record.sender, record.timestamp_ns},
         {}};
+    const auto numbered =
+        record.is_numbered ? consensus::NumberedCommand::read(call.command) : std::nullopt;
+    if (record.is_numbered && !numbered) return invalidate();
     untouched_ = false;
     cursor_ += record.size();
     if (record.index > furthest_.index) furthest_ = record;
@@ -385,6 +399,14 @@ void MachineReplica::apply_next(const UserMachine& stored) {
     if (is_first_attempt) last_own_ = record.index;
     has_submitted_ |= is_first_attempt;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
+    if (numbered) {
+        if (auto outcome = sources_.check(*numbered)) {
+            // The digests count every stored command of a submitter, as its waivers do.
+            if (compares_snapshots_) digests_.add(record, {}, false);
+            return replies_.add(record, std::move(*outcome));
+        }
+        call.command = numbered->command;
+    }
     // With only two captures, the std::function does not allocate.
     const auto what =
         exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
@@ -395,8 +417,9 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         current_in_ = 0;
         report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
                                               std::to_string(record.index) + ": " + *what);
-        call.reply = {problem_->message, true};
+        call.reply = {problem_->message, RecentReplies::Reply::Kind::failed};
     }
+    if (numbered) sources_.add(*numbered, call.reply);
     replies_.add(record, std::move(call.reply));
 }
 
@@ -486,7 +509,8 @@ std::size_t MachineReplica::notify() {
     return handled;
 }
 
-void MachineReplica::fill_reply(RequestDone& done) {
+void MachineReplica::fill_reply(RequestDone& done, bool is_numbered) {
+    using Kind = RecentReplies::Reply::Kind;
     const bool was_reset = io::tagged_member(done) != status_.member;
     done.poll = {};
     done.data = {};
@@ -509,8 +533,12 @@ void MachineReplica::fill_reply(RequestDone& done) {
                 ", but its reply is not available, because " +
                 (status_.valid ? "a snapshot has replaced it" : "this replica has no valid state") +
                 ": do not submit it again"};
-    } else if (reply->failed) {
-        done.error = Error{ErrorCode::machine_failed, std::move(reply->text)};
+        if (is_numbered) done.error = unknown_numbered_outcome();
+    } else if (reply->kind != Kind::ok) {
+        done.error = Error{reply->kind == Kind::failed    ? ErrorCode::machine_failed
+                           : reply->kind == Kind::refused ? ErrorCode::refused
+                                                          : ErrorCode::reply_lost,
+                           std::move(reply->text)};
     } else if (std::ranges::binary_search(status_.waived, done.index)) {
         done.error = Error{ErrorCode::machine_failed,
                            "the command is committed, but an earlier attempt to apply it failed: "

@@ -22,9 +22,14 @@
 #include "group/machines/replication_feed.h"
 #include "group/machines/reply_digests.h"
 #include "group/machines/snapshot_task.h"
+#include "group/machines/source_table.h"
 #include "quorate/state_machine.h"
 
 namespace quorate::group {
+
+/// Returns the error for a numbered command whose outcome no replica of this member can supply. The
+/// command is in the log, but the replicas may have refused it.
+Error unknown_numbered_outcome();
 
 /// A replica's access to its group.
 struct ReplicaBackend {
@@ -75,7 +80,10 @@ public:
         return task_ && (task_->is_done() || !backend_.background);
     }
     /// Replaces the tag in the outcome of a submitted command with the reply, or with an error.
-    void fill_reply(RequestDone& done);
+    void fill_reply(RequestDone& done, bool is_numbered);
+    std::uint64_t last_sequence(std::string_view source) const {
+        return sources_.last_sequence(source);
+    }
     /// Returns an error if the state may not reflect all commands that advance() has reached.
     std::optional<Error> fault() const;
 
@@ -181,6 +189,7 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
+    SourceTable sources_;  ///< covers the same commands as the user's state
     /// The index of this member's last applied or waived command. A new replica inherits the value
     /// in succeed(). Reset to 0 when this member's id (`submitter_`) changes.
     std::uint64_t last_own_ = 0;

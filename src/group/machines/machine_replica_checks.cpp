@@ -183,7 +183,7 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     snapshot.report.own_replies = digests_.claim();
     snapshot.report.all_replies = digests_.total();
-    snapshot.replies = Payload(replies_.encode());
+    snapshot.replies = Payload(replies_.encode(sources_.encode()));
     taking_ = {std::move(snapshot), began, checkpoint};
 
     SnapshotTask::Input input{

@@ -50,8 +50,7 @@ bool RecentReplies::is_old(const Entry& entry) const {
     return static_cast<std::uint64_t>(later) - static_cast<std::uint64_t>(earlier) > max_age_ns;
 }
 
-std::string RecentReplies::encode() {
-    std::string encoded;
+std::string RecentReplies::encode(std::string encoded) {
     for (auto& [id, sender] : senders_) {
         // This member has its own replies, so the snapshot need not return them to it.
         if (id == own_) continue;
@@ -61,7 +60,7 @@ std::string RecentReplies::encode() {
             if (encoded.size() + reply_header_bytes + reply.text.size() > max_encoded_bytes) break;
             char header[reply_header_bytes];
             CommandRecord{entry.index, id, entry.timestamp_ns, reply.text.size()}.write(header);
-            header[CommandRecord::header_bytes] = reply.failed ? 1 : 0;
+            header[CommandRecord::header_bytes] = static_cast<char>(reply.kind);
             encoded.append(header, sizeof header).append(reply.text);
         }
     }
@@ -75,11 +74,11 @@ void RecentReplies::merge(std::string_view encoded) {
     std::erase_if(senders_, [this](const auto& entry) { return entry.first != own_; });
     while (encoded.size() >= reply_header_bytes) {
         const CommandRecord command = CommandRecord::read(encoded.data());
-        const bool failed = encoded[CommandRecord::header_bytes] != 0;
+        const auto kind = static_cast<Reply::Kind>(encoded[CommandRecord::header_bytes]);
         encoded.remove_prefix(reply_header_bytes);
-        if (command.command_bytes > encoded.size()) return;
+        if (command.command_bytes > encoded.size() || kind > Reply::Kind::lost) return;
         const auto bytes = static_cast<std::size_t>(command.command_bytes);
-        add(command, {std::string(encoded.substr(0, bytes)), failed});
+        add(command, {std::string(encoded.substr(0, bytes)), kind});
         encoded.remove_prefix(bytes);
     }
 }

@@ -3,8 +3,8 @@
 // members' latest replies and stores them in snapshots, because a submitter that is restored from a
 // snapshot never applies the commands that the snapshot covers.
 //
-// The encoding is a sequence of a consensus::CommandRecord header, one byte that is 1 if the reply
-// is an error message, and the reply, without padding. The header's length field counts the reply.
+// The encoding is a sequence of a consensus::CommandRecord header, one byte (Reply::Kind), and
+// the reply, without padding. The header's length field counts the reply.
 #pragma once
 
 #include <cstddef>
@@ -22,8 +22,11 @@ namespace quorate::group {
 class RecentReplies {
 public:
     struct Reply {
-        std::string text;
-        bool failed = false;  ///< true if apply() threw; `text` is then the error message
+        /// `failed` means that apply() threw. Only a numbered command can be `refused`, or find its
+        /// earlier reply `lost`.
+        enum class Kind : std::uint8_t { ok, failed, refused, lost };
+        std::string text;  ///< the error message, unless `kind` is `ok`
+        Kind kind = Kind::ok;
     };
     // The limits on the replies that are kept for each other member, and that a snapshot holds. The
     // age is measured by the commands' timestamps.
@@ -44,8 +47,9 @@ public:
     /// reply is not kept.
     std::optional<Reply> take(std::uint64_t index);
 
-    /// Discards the other members' old replies, and encodes their remaining ones.
-    std::string encode();
+    /// Discards the other members' old replies, and appends their remaining ones to `encoded`, up
+    /// to a total of max_encoded_bytes.
+    std::string encode(std::string encoded);
     /// Replaces the other members' replies with the encoded ones, and adds this member's. Stops at
     /// the first malformed entry.
     void merge(std::string_view encoded);

@@ -110,7 +110,7 @@ void Replicas::take_rest(const io::LocalReplica& closed) {
 
 void Replicas::waive(const RequestDone& tagged) {
     const io::MachineView& view = backend_.feed.view();
-    const auto found = closed_.find(tagged.data.str());
+    const auto found = closed_.find(std::string(io::tag_of(tagged).machine));
     if (found == closed_.end() || io::tagged_member(tagged) != view.member) return;
     io::LocalReplica& closed = found->second;
     const std::uint64_t index = view.machines.index_base() + tagged.index;
@@ -167,17 +167,21 @@ bool Replicas::holds_back(const Event& event) const {
 
 RequestDone Replicas::with_reply(const RequestDone& tagged) {
     RequestDone done{tagged.request, {}, tagged.index, tagged.poll};
-    MachineReplica* const replica = find(tagged.data.view());
-    if (replica != nullptr && !waived_on_leave_.contains(tagged.data.view())) {
-        replica->fill_reply(done);
+    const io::OutcomeTag tag = io::tag_of(tagged);
+    MachineReplica* const replica = find(tag.machine);
+    if (replica != nullptr && !waived_on_leave_.contains(tag.machine)) {
+        replica->fill_reply(done, tag.is_numbered);
         if (replica->take_status_change()) publish();
-        return done;
+    } else {
+        waive(tagged);
+        done.error =
+            tag.is_numbered
+                ? unknown_numbered_outcome()
+                : Error{ErrorCode::reply_lost,
+                        "the command was committed, but its Replicated was destroyed before it "
+                        "could produce the reply: do not submit the command again"};
     }
-    waive(tagged);
-    done.poll = {};
-    done.error = Error{ErrorCode::reply_lost,
-                       "the command was committed, but its Replicated was destroyed before it "
-                       "could produce the reply: do not submit the command again"};
+    done.poll = tag.poll;
     return done;
 }
 

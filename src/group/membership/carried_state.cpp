@@ -87,8 +87,9 @@ std::optional<CarriedState> inherit(const Context& context, const GroupState& gr
         if (codec::changes_state(entry, Role::member)) machine.apply(index, entry.data);
     }
     consensus::UserMachines machines = machine.user_machines().carried_over(log.last_index());
+    const std::uint16_t level = machines.all().empty() ? std::uint16_t{0} : machine.level();
     return CarriedState{consensus::data_without_members(std::move(machine), log.last_index()),
-                        *claim, std::move(machines)};
+                        *claim, std::move(machines), level};
 }
 
 bool has_better_claim(const Context& context, const GroupState& group, MemberId id,

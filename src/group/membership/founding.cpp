@@ -395,7 +395,7 @@ void Founding::enter(const wire::FoundingDone& done, const CarriedState* inherit
     snapshot->configuration.seats = seats.seats;
     if (inheritance != nullptr) {
         machine->take_registry(inheritance->registry);
-        machine->take_user_machines(inheritance->machines);
+        machine->take_user_machines(inheritance->machines, inheritance->level);
         snapshot->index = CarriedState::index;
         snapshot->term = 1;
     }

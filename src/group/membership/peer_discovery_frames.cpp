@@ -198,7 +198,8 @@ void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
     wire::HelloReply reply = reply_to(hello);
     reply.provenance.objection = objection;
     // An older process must not abandon its incarnation in order to found with this member.
-    reply.standing.only_joins |= hello.standing.newest_level < context_.options.level;
+    reply.standing.only_joins |=
+        hello.standing.newest_level < context_.options.required_level(group_.level());
     if (group_.raft) add_history(*group_.raft, reply.provenance);
     sender_.send(from.sender, endpoint, std::move(reply));
 }

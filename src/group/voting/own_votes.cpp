@@ -88,6 +88,7 @@ void OwnVotes::ask(const consensus::Poll& poll) {
         request.clock = clocks_.uses_clock_of(*poll.action) ? context_.options.member.clock
                                                             : poll.action->clock;
     }
+    if (poll.proposal) request.machine = poll.proposal->machine;
     context_.outbox.post(std::move(request));
     // Vote no automatically if this member's clock is unsuitable for the action. If the clock is
     // still being measured, leave the decision to cast_until(), which checks the clock again when

@@ -163,7 +163,7 @@ TEST_F(Access, ADatagramThatIsNoBeaconIsNotHeard) {
         alone.turn(inputs);
         inputs.clear();
     };
-    for (int i = 0; i < 100 && alone.status().protocol_level != consensus::newest_level; ++i)
+    for (int i = 0; i < 100 && alone.status().protocol_level != consensus::base_level; ++i)
         pass(20ms);
     ASSERT_EQ(alone.status().state, State::leader);
 

@@ -128,9 +128,10 @@ void Referee::given(Process& process, const io::Command& command) {
     static_assert(std::size(names) == std::variant_size_v<io::Command>);
     if (std::holds_alternative<io::ActionWoke>(command)) return;
     const char* name = names[command.index()];
+    const std::optional<Nanos> vote_timeout = note_proposal(process, command);
     std::visit(
         [&](const auto& each) {
-            requests_.accepted(process.life, each.request, name, now);
+            requests_.accepted(process.life, each.request, name, now, vote_timeout.value_or(Nanos{}));
             if constexpr (requires { each.wants_result; }) {
                 if (each.wants_result) results_.expected(process.life, each.request);
                 polls_.requested(process.life, each.request, each.min_yes);
@@ -153,7 +154,7 @@ void Referee::given(Process& process, const io::Command& command) {
         if (unknown != watch(process).unknown.end()) {
             watch(process).ordered[again->request] = unknown->second;
             senders_.asked_again(unknown->second.message.view());
-        } else {
+        } else if (!vote_timeout) {
             registries_.asked(process.life, again->request, watch(process).incarnation);
         }
     } else if (const auto* sync = std::get_if<io::Sync>(&command)) {

@@ -142,6 +142,7 @@ private:
         std::map<RequestId, OnItsWay> ordered;
         std::map<RequestId, OnItsWay> unknown;  ///< … whose outcome it was not told
         std::vector<RequestId> asked;           ///< in this turn
+        std::map<RequestId, Nanos> proposal_timeouts;  ///< of proposals and their retries
         struct Acknowledged {
             IncarnationId incarnation;
             raft::Index index;
@@ -191,6 +192,8 @@ private:
     const Process* find_running(MemberId id) const;
 
     // ---- referee_polls.cpp ----
+    /// Returns the vote's timeout if `command` is a proposal or its retry.
+    std::optional<Nanos> note_proposal(const Process& process, const io::Command& command);
     void note_opening_poll(const Process& process, const raft::Entry& entry);
     void check_absences(const Process& process);
 

@@ -19,6 +19,15 @@ void Referee::note_opening_poll(const Process& process, const raft::Entry& entry
         whole_group_.opens(*process.loop->machine(), *poll);
 }
 
+std::optional<Nanos> Referee::note_proposal(const Process& process, const io::Command& command) {
+    std::map<RequestId, Nanos>& timeouts = watch(process).proposal_timeouts;
+    const auto* poll = std::get_if<io::StartPoll>(&command);
+    if (poll != nullptr && !poll->machine.empty()) return timeouts[poll->request] = poll->timeout;
+    const auto* again = std::get_if<io::RetryOrdered>(&command);
+    if (again == nullptr || !timeouts.contains(again->of)) return std::nullopt;
+    return timeouts[again->request] = timeouts.at(again->of);
+}
+
 void Referee::check_absences(const Process& process) {
     const consensus::StateMachine& machine = *process.loop->machine();
     const Watch& seen = watch(process);

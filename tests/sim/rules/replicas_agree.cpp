@@ -91,6 +91,25 @@ void ReplicasAgree::check_read(const std::string& who, IncarnationId in, Hash st
     }
 }
 
+std::vector<ReplicasAgree::Applied> ReplicasAgree::commands_of(Hash state,
+                                                               std::string_view prefix) const {
+    std::vector<Applied> found;
+    while (state != 0) {
+        const Step& step = steps_.at(state);
+        if (step.command.starts_with(prefix))
+            found.push_back({step.command, step.info.index, state});
+        state = step.before;
+    }
+    return found;
+}
+
+ReplicasAgree::Hash ReplicasAgree::state_until(IncarnationId in, std::uint64_t index) {
+    const std::vector<Hash>& path = paths_[in];
+    const auto index_of = [this](Hash state) { return steps_.at(state).info.index; };
+    const auto later = std::ranges::upper_bound(path, index, {}, index_of);
+    return later == path.begin() ? 0 : *std::prev(later);
+}
+
 bool ReplicasAgree::includes(Hash state, Hash earlier) const {
     const std::size_t depth = steps_.at(earlier).depth;
     while (steps_.at(state).depth > depth) state = steps_.at(state).before;

@@ -40,6 +40,16 @@ public:
     /// reset may have lost.
     void check_read(const std::string& who, IncarnationId in, Hash state, std::size_t count);
 
+    struct Applied {
+        std::string_view command;
+        std::uint64_t index = 0;
+        Hash result = 0;
+    };
+    /// Returns the commands with `prefix` that have led to `state`, the latest first.
+    std::vector<Applied> commands_of(Hash state, std::string_view prefix) const;
+    /// Returns the incarnation's state after all known commands up to `index`.
+    Hash state_until(IncarnationId in, std::uint64_t index);
+
     /// Returns whether `state` equals `earlier` or was derived from it.
     bool includes(Hash state, Hash earlier) const;
     /// Returns the number of commands that have led to `state`.

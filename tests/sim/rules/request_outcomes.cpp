@@ -13,9 +13,9 @@ namespace {
 }
 }  // namespace
 
-void RequestOutcomes::accepted(Life life, RequestId request, const char* what, Nanos now) {
+void RequestOutcomes::accepted(Life life, RequestId request, const char* what, Nanos now, Nanos vote_timeout) {
     Open& open = open_[life];
-    open.in_order.push_back({request, what, now});
+    open.in_order.push_back({request, what, now, vote_timeout});
     open.unanswered.insert(request);
 }
 
@@ -50,7 +50,7 @@ void RequestOutcomes::check(Life life, Nanos now, Nanos awake_since) {
     }
     if (open.in_order.empty() || has_left(life)) return;
     const Request& oldest = open.in_order.front();
-    if (std::max(oldest.since, awake_since) + patience < now) {
+    if (std::max(oldest.since, awake_since) + patience + oldest.vote_timeout < now) {
         fail(life, oldest.id, std::string("(") + oldest.what + ") is not answered in time");
     }
 }

@@ -15,7 +15,8 @@ namespace quorate::sim {
 class RequestOutcomes {
 public:
     /// A component's request was handed to its group. `now`: the member's CLOCK_MONOTONIC.
-    void accepted(Life life, RequestId request, const char* what, Nanos now);
+    /// A proposal may take `vote_timeout` longer than other requests.
+    void accepted(Life life, RequestId request, const char* what, Nanos now, Nanos vote_timeout = {});
     void answered(Life life, RequestId request);
     void left(Life life);
     /// Any other event was told.
@@ -33,6 +34,7 @@ private:
         RequestId id = 0;
         const char* what = "";
         Nanos since{};
+        Nanos vote_timeout{};
     };
     struct Open {
         std::deque<Request> in_order;

@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 56> told = {{
+constexpr std::array<Field, 58> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -57,6 +57,8 @@ constexpr std::array<Field, 56> told = {{
     {&Counters::continuations, "continuations alone"},
     {&Counters::readiness_changes, "readiness changes"},
     {&Counters::leader_commands, "commands as leader"},
+    {&Counters::proposals, "proposals"},
+    {&Counters::numbered_commands, "numbered commands"},
     {&Counters::exempt_surplus, "seeds exempt for a surplus machine"},
     {&Counters::exempt_max_voters, "for limited voters"},
     {&Counters::exempt_majority_lost, "for a lost majority"},

@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 13> dimension_names = {{
+constexpr std::array<DimensionName, 14> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -33,6 +33,7 @@ constexpr std::array<DimensionName, 13> dimension_names = {{
     {&Dimensions::readiness, "readiness", 0},
     {&Dimensions::busy, "busy", 0},  // see draw_dimensions()
     {&Dimensions::budget, "budget", 0},
+    {&Dimensions::once, "once", 0},
 }};
 
 template <class Value>
@@ -270,6 +271,8 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     base::Random busy_random(seed ^ 0xb5e7ULL);
     on.busy = busy_random.one_in(4) && allowed.busy && profile.spec.kind == Kind::coordinated;
     on.budget = allowed.budget && profile.keeps_nodes && profile.spec.kind == Kind::coordinated;
+    on.once = base::Random(seed ^ 0x02ce02ceULL).one_in(4) && allowed.once &&
+              profile.spec.kind == Kind::coordinated;
     on.fleet &= !profile.outages;
     on.disks &= profile.spec.durable;
     if (profile.spec.kind != Kind::coordinated) on.clocks = on.components = false;
@@ -278,7 +281,7 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     omit_faults(random, profile);
     if (on.size) draw_group_size(random, profile);
     draw_standby(standby_random, profile);
-    if (on.busy && busy_random.one_in(2))
+    if ((on.busy && busy_random.one_in(2)) || on.once)
         profile.user_machines = std::max(profile.user_machines, 1U);
     if (on.size || on.links) draw_shipped_timing(random, profile);
     if (on.fleet) draw_fleet(random, profile);

@@ -28,6 +28,7 @@ struct Dimensions {
     bool readiness = false;
     bool busy = false;
     bool budget = false;
+    bool once = false;  ///< replicas also call propose() and submit_once()
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -49,7 +50,8 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .tie_breaker = true,
                                                .readiness = true,
                                                .busy = true,
-                                               .budget = true};
+                                               .budget = true,
+                                               .once = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);

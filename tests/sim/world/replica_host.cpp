@@ -1,6 +1,7 @@
 #include "tests/sim/world/replica_host.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <cstring>
 #include <ranges>
@@ -13,6 +14,10 @@ namespace quorate::sim {
 
 using namespace std::chrono_literals;
 
+namespace {
+constexpr std::array<const char*, 3> shared_sources = {"a", "meter-7", "a-longer-source-name"};
+}
+
 struct ReplicaHost::Machine final : StateMachine {
     Machine(ReplicaHost& its_host, MachineRecord& its_record)
         : host(its_host), record(its_record), who(host.process_.label() + "/" + record.name) {}
@@ -20,6 +25,10 @@ struct ReplicaHost::Machine final : StateMachine {
     std::string apply(std::string_view command, const CommandInfo& info) override {
         ++host.world_.counters().commands;
         guarded([&] {
+            if (command.starts_with('S'))
+                numbered::check_next(who, record.history, state.chain, command);
+            if (command.starts_with('P') && info.index > view().machines.index_base())
+                record.proposals.applied(view().incarnation, std::string(command), info);
             state.chain = record.history.apply(who, view().incarnation, state.chain, command, info);
         });
         if (draws_fault(40, "nondeterminism in apply()")) taint();
@@ -79,6 +88,8 @@ struct ReplicaHost::Machine final : StateMachine {
             record.history.observe(who, view().incarnation, restored.chain);
             check_complete(restored);
             state = restored;
+            if (const auto* stored = view().machines.find(record.name))
+                restored_from = stored->control->snapshot_id;
         });
         trace("is restored");
     }
@@ -131,7 +142,12 @@ struct ReplicaHost::Machine final : StateMachine {
         if (!record.history.includes(state.chain, furthest)) {
             broken("a replica reports lost commands", who + " silently lacks some that it had");
         }
-        furthest = state.chain;
+        if (std::exchange(furthest, state.chain) == state.chain ||
+            !host.world_.profile().dimensions.once)
+            return;
+        for (const char* source : shared_sources)
+            numbered::check_last(who, record.history, state.chain, source,
+                                 replica->last_sequence(source));
     }
 
     void check_complete(const State& value) const {
@@ -188,6 +204,7 @@ struct ReplicaHost::Machine final : StateMachine {
     State state;
     /// The latest state that this replica has had since it last reported ErrorCode::lost.
     ReplicasAgree::Hash furthest = 0;
+    std::uint64_t restored_from = 0;  ///< the id of the last snapshot that was restored
     bool was_lost = false;            ///< true from an ErrorCode::lost report to the next restore
     mutable bool unreported = false;  ///< true from an exception until on_error() gets it
 };
@@ -261,6 +278,38 @@ void ReplicaHost::submit(MachineRecord& machine) {
         {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
 }
 
+void ReplicaHost::propose(MachineRecord& machine) {
+    if (!replica(machine).accepts_commands()) return;
+    const std::string command = compose_message('P', life_, ++submitted_, random_.below(200));
+    issue(io::StartPoll{.topic = command,
+                        .kind = random_.one_in(4) ? Voting::consensus : Voting::majority,
+                        .timeout = random_.between(10ms, 3s),
+                        .min_yes = random_.one_in(3) ? 1U : 0U,
+                        .machine = machine.name},
+          {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
+}
+
+void ReplicaHost::submit_once(MachineRecord& machine) {
+    if (!replica(machine).accepts_commands()) return;
+    const std::string source = shared_sources.at(random_.below(shared_sources.size()));
+    const std::uint64_t last = replica(machine).last_sequence(source);
+    std::uint64_t sequence = last + 1;
+    if (last == 0 || random_.one_in(3))
+        sequence = std::max<std::uint64_t>(last + random_.below(6), 3) - 2;
+    const std::string name = machine.name + consensus::AddressedCommand::numbered_mark;
+    for (auto count = random_.one_in(4) ? 3 : 1; count > 0; --count, ++sequence) {
+        const std::string command = numbered::command_of(source, sequence);
+        const std::string body = consensus::NumberedCommand{source, sequence, command}.encode();
+        const consensus::AddressedCommand addressed{name, body};
+        std::string bytes(addressed.size(), '\0');
+        addressed.write(bytes.data());
+        issue(
+            io::SendOrdered{
+                .data = Payload(std::move(bytes)), .for_machine = true, .is_numbered = true},
+            {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
+    }
+}
+
 void ReplicaHost::sync(MachineRecord& machine) {
     issue(io::Sync{}, {&machine, open_.at(machine.name), "", process_.loop->id(),
                        process_.mailbox.status().incarnation, machine.history.acknowledged()});
@@ -314,6 +363,10 @@ void ReplicaHost::complete(const RequestDone& posted) {
     Machine& local = *request.local;
     if (posted.error) {
         last_error = posted.error;
+        if (request.command.starts_with('P') && posted.error->code == ErrorCode::refused) {
+            ++world_.counters().proposals;
+            request.machine->proposals.completed(request.command, posted);
+        }
         if (posted.error->code != ErrorCode::unknown_outcome || request.command.empty()) return;
         // Retry up to twice, to check that repeated retries do not apply the command again.
         for (std::uint64_t retries = random_.below(3); retries > 0; --retries) {
@@ -349,9 +402,14 @@ void ReplicaHost::check_outcome(const RequestDone& tagged, const Pending& reques
     const bool was_reset = request.member != process_.loop->id();
     if (done.error && (was_reset || local.replica == nullptr)) return;
     const IncarnationId in = local.view().incarnation;
+    if (request.command.starts_with('S')) return check_numbered(done, request);
+    if (request.command.starts_with('P') && done.ok()) {
+        ++world_.counters().proposals;
+        machine.proposals.completed(request.command, done);
+    }
     machine.history.acknowledge(in, done.index, io::tagged_member(tagged), request.command);
     if (!done.error) {
-        ++succeeded;
+        if (!request.command.starts_with('P')) ++succeeded;
         machine.acknowledged.insert(request.command);
         return machine.history.check_reply(local.who, in, done.index,
                                            std::strtoull(done.data.str().c_str(), nullptr, 10));
@@ -365,6 +423,24 @@ void ReplicaHost::check_outcome(const RequestDone& tagged, const Pending& reques
     if (!is_explained) {
         broken("a submitter gets the agreed reply", local.who + ": " + done.error->message);
     }
+}
+
+void ReplicaHost::check_numbered(const RequestDone& done, const Pending& request) {
+    const Machine& local = *request.local;
+    MachineRecord& machine = *request.machine;
+    const IncarnationId in = local.view().incarnation;
+    const ReplicasAgree::Hash state = machine.history.state_until(in, done.index);
+    if (done.ok() || done.error->code == ErrorCode::refused) {
+        ++world_.counters().numbered_commands;
+        return numbered::check_outcome(local.who, machine.history, state, request.command, done);
+    }
+    const bool is_explained =
+        done.error->code == ErrorCode::machine_failed
+            ? machine.threw_for.contains(request.command)
+            : done.error->code == ErrorCode::unknown_outcome &&
+                  (local.replica->fault() || local.restored_from > done.index);
+    if (!is_explained)
+        broken("a submitter gets the agreed reply", local.who + ": " + done.error->message);
 }
 
 }  // namespace quorate::sim

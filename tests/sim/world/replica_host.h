@@ -10,6 +10,7 @@
 #include <string>
 
 #include "group/machines/replicas.h"
+#include "tests/sim/rules/exactly_once.h"
 #include "tests/sim/rules/replicas_agree.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "tests/sim/world/world.h"
@@ -33,6 +34,7 @@ struct MachineRecord {
     /// For each incarnation, the time at which each machine first ran a replica in it.
     std::map<IncarnationId, std::map<Node, Nanos>> arrivals = {};
     bool has_new_commands = false;  ///< see ReplicaHost::submits_new_commands
+    ProposalsDecided proposals = {};
 };
 
 class ReplicaHost {
@@ -57,6 +59,10 @@ public:
     bool is_open(const MachineRecord& machine) const { return open_.contains(machine.name); }
     // The following functions require an open replica.
     void submit(MachineRecord& machine);
+    void propose(MachineRecord& machine);
+    /// Submits a command of one of a few sources that all hosts share. Its number is mostly the
+    /// next one that this replica knows of, and sometimes an earlier or a later one.
+    void submit_once(MachineRecord& machine);
     void sync(MachineRecord& machine);
     const State& state(const MachineRecord& machine) const;
     const group::MachineReplica& replica(const MachineRecord& machine) const;
@@ -99,6 +105,7 @@ private:
     void dispatch();
     void complete(const RequestDone& posted);
     void check_outcome(const RequestDone& tagged, const Pending& request);
+    void check_numbered(const RequestDone& done, const Pending& request);
 
     World& world_;
     Process& process_;  ///< valid only while the simulated process is alive

@@ -73,6 +73,8 @@ void Replication::act(Process& process) {
     if (!host.is_open(machine)) return;
     if (random_.one_in(60) && !world_.profile().mixes_versions) return host.close(machine);
     if (random_.one_in(3)) return host.sync(machine);
+    if (world_.profile().dimensions.once && !random_.one_in(4))
+        return random_.one_in(2) ? host.propose(machine) : host.submit_once(machine);
     for (auto count = random_.one_in(8) ? 1 + random_.below(8) : 1; count > 0; --count) {
         host.submit(machine);
     }
@@ -111,9 +113,27 @@ void Replication::check_lease(const Process& process) {
 }
 
 bool Replication::take(Process& process, const Event& event) {
+    watch_proposals(process, event);
     const auto* done = std::get_if<RequestDone>(&event);
     const auto host = done != nullptr ? hosts_.find(process.life) : hosts_.end();
     return host != hosts_.end() && host->second->take(*done);
+}
+
+void Replication::watch_proposals(const Process& process, const Event& event) {
+    const auto* request = std::get_if<VoteRequest>(&event);
+    const auto* result = std::get_if<VoteResult>(&event);
+    const consensus::StateMachine* const state = process.loop->machine();
+    for (MachineRecord& machine : machines_) {
+        if (request != nullptr && request->machine == machine.name)
+            machine.proposals.asked(*request);
+        // The event may have waited so long that the member is in another incarnation.
+        if (result != nullptr && result->outcome != Outcome::lost && state != nullptr &&
+            state->find_result(result->poll) != nullptr) {
+            machine.proposals.decided(state->founding().incarnation,
+                                      state->user_machines().index_base(), *result,
+                                      machine.history);
+        }
+    }
 }
 
 void Replication::calm_down() {

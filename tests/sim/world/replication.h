@@ -35,6 +35,7 @@ private:
     /// Calls `action` at random intervals of up to `longest` while the component can run.
     void repeat(Life life, Nanos longest, std::function<void(Process&)> action);
     void act(Process& process);
+    void watch_proposals(const Process& process, const Event& event);
     void check_lease(const Process& process);
     std::optional<std::string> what_is_missing();
     std::optional<std::string> find_difference(const MachineRecord& machine);

@@ -148,8 +148,8 @@ std::optional<std::string> Settling::not_settled() {
                  process->mailbox.lease_until() > process->clock.now().elapsed;
     }
     if (!leads) return "nobody holds the lease";
-    if (all.front()->loop->machine()->level() < consensus::newest_level)
-        return "the group has not adopted the newest protocol level";
+    if (all.front()->loop->machine()->level() < consensus::base_level)
+        return "the group has not adopted the base protocol level";
     GroupSpec spec = world_.profile().spec;
     spec.size = world_.size();
     if (living < spec.seats() || seats.joint() || seats.seats != spec.seats())

@@ -216,7 +216,7 @@ struct Relabelled : Copy {
 };
 
 TEST(DataFormat, RejectsANewerVersion) {
-    const Relabelled newer([](std::string& label) { label[label.find('\n') - 1] = '3'; });
+    const Relabelled newer([](std::string& label) { label[label.find('\n') - 1] = '4'; });
     const auto opened = newer.open("plant.A");
     ASSERT_FALSE(opened);
     EXPECT_NE(opened.error().message.find("newer version"), std::string::npos);
@@ -239,6 +239,15 @@ TEST(DataFormat, RaisesTheFormatAtTheFirstWriteOfLogData) {
         opened->disk->write(1, {.received = state_of(GroupStory(3), 0)});
     }
     EXPECT_EQ(first_line(), "quorate format 2");
+    for (const bool needs_level_8 : {true, false}) {
+        {
+            const auto opened = old.open("plant.A");
+            ASSERT_TRUE(opened);
+            opened->disk->write(
+                1, {.received = state_of(GroupStory(3), 0), .needs_level_8 = needs_level_8});
+        }
+        EXPECT_EQ(first_line(), "quorate format 3") << "the mark of level 8 stays";
+    }
 }
 
 /// The mark of protocol level 7 changes only the metadata file.

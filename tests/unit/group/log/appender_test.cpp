@@ -51,7 +51,7 @@ TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
     EXPECT_NE(appended.now_ms, 7);
 }
 
-TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheNewestLevel) {
+TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheBaseLevel) {
     Appending here;
     here.context.options.level = consensus::newest_level;
     here.peers.heard_replica(member(2), here.context.now());  // Member 3 is absent.
@@ -66,7 +66,7 @@ TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheNewestLevel) 
     here.appender->take_early();
     ASSERT_EQ(here.length(), before + 2);
     EXPECT_EQ(here.known.raft->log().at(before + 1).data.view(),
-              consensus::encode(consensus::RaiseLevel{consensus::newest_level}).view());
+              consensus::encode(consensus::RaiseLevel{consensus::base_level}).view());
 }
 
 TEST(Appender, DoesNotAppendOrEncodeAVoteImmediately) {

@@ -1,0 +1,87 @@
+// Proposals: polls whose topic is a command for a user state machine (docs/internals/polls.md,
+// Proposals). The entry that decides a poll with yes also stores its command. That entry is always
+// a single vote, so no two commands get the same index.
+#include <string>
+#include <utility>
+
+#include "consensus/state_machine.h"
+
+namespace quorate::consensus {
+
+namespace {
+
+/// Returns the effect that reports `result` to the proposer.
+CommandStored report_of_proposal(MemberId proposer, std::uint64_t request,
+                                 const std::string& machine, const PollClosed& result) {
+    CommandStored report{proposer, request, result.index, Payload(machine), {}, result.poll};
+    if (result.outcome == Outcome::yes) return report;
+    report.error = Error{
+        ErrorCode::refused,
+        "the proposal for state machine \"" + machine + "\" was not applied, because its poll " +
+            (result.outcome == Outcome::timeout ? "timed out" : "closed with no") + " (" +
+            std::to_string(result.yes_votes) + " yes and " + std::to_string(result.no_votes) +
+            " no of " + std::to_string(result.electorate) + " members, and " +
+            std::to_string(result.absent) + " absent)"};
+    return report;
+}
+
+}  // namespace
+
+void StateMachine::take_proposal(std::uint64_t index, OpenPoll& command, Effects& effects) {
+    const MemberId proposer = command.requester;
+    const ProposalTerms& terms = *command.proposal;
+    if (level_ < level_of_exactly_once) {
+        effects.push_back(
+            PollRejected{command.poll, proposer, command.request, above_level("propose()")});
+        return;
+    }
+    if (find_member(proposer) == nullptr) {
+        // The effect names no requester, because an earlier attempt may have opened the poll.
+        effects.push_back(PollRejected{command.poll, {}, 0, *find_problem_in(command)});
+        return;
+    }
+    // The group forgets old results, so the poll's id alone could not prevent a second poll.
+    if (const auto before = seen_requests_.apply(
+            proposer, {command.request, terms.settled_below, terms.again}, index)) {
+        if (const PollClosed* result = find_result(command.poll))
+            effects.push_back(
+                report_of_proposal(proposer, command.request, terms.machine, *result));
+        effects.push_back(Repeated{proposer,
+                                   command.request,
+                                   *before & ~SeenRequests::refused,
+                                   terms.again,
+                                   (*before & SeenRequests::refused) != 0,
+                                   {},
+                                   command.poll});
+        return;
+    }
+    const Result<CommandVersions> versions = user_machines_.check_proposal(terms.machine, proposer);
+    std::optional<Error> problem = versions ? find_problem_in(command) : versions.error();
+    if (problem) seen_requests_.was_refused(proposer, command.request);
+    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
+    if (problem) {
+        effects.push_back(
+            PollRejected{command.poll, proposer, command.request, std::move(*problem)});
+        return;
+    }
+    open_poll(index, command,
+              Proposal{terms.machine, command.request, terms.timestamp_ns, *versions}, effects);
+}
+
+CommandStored StateMachine::decide_proposal(const Poll& poll, const PollClosed& result) {
+    const Proposal& proposal = *poll.proposal;
+    if (result.outcome == Outcome::yes)
+        user_machines_.add_decided(result.index, poll.requester, proposal, poll.topic.view());
+    return report_of_proposal(poll.requester, proposal.request, proposal.machine, result);
+}
+
+void StateMachine::close_proposals_for(std::uint64_t index, std::string_view machine,
+                                       Effects& effects) {
+    for (auto next = polls_.begin(); next != polls_.end();) {
+        const Poll& poll = (next++)->second;
+        if (poll.proposal && poll.proposal->machine == machine)
+            close_poll(index, poll, Outcome::no, effects);
+    }
+}
+
+}  // namespace quorate::consensus
