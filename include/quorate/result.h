@@ -28,7 +28,7 @@ enum class ErrorCode {
     would_block,           ///< a bounded queue is full: dispatch, then try again
     clock_unsynchronised,  ///< the clock's error bound is above the tolerance
     bad_argument,          ///< the arguments are unusable; the sentence says which and why
-    refused,               ///< the group refuses this member (spec differs, or it is full), a proposal or a sequence number
+    refused,               ///< the group refuses this member, a proposal or a sequence number; the sentence says why
     cannot_bind,           ///< the address to listen on can't be bound
     left,                  ///< this member has left the group
     lost,                  ///< the incarnation was given up, the request with it

@@ -92,7 +92,8 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(4, quorate_replica_create(P(0, group), P(1, "x"), P(2, &machine), NULL, P(3, out)));
     EACH_NULL(2, quorate_replica_submit(P(0, replica), P(1, bytes), 1, NULL, NULL));
     EACH_NULL(2, quorate_replica_submit_as_leader(P(0, replica), P(1, bytes), 1, NULL, NULL));
-    EACH_NULL(3, quorate_replica_submit_once(P(0, replica), P(1, "x"), 1, P(2, bytes), 1, NULL, NULL));
+    EACH_NULL(3,
+              quorate_replica_submit_once(P(0, replica), P(1, "x"), 1, P(2, bytes), 1, NULL, NULL));
     EACH_NULL(3, quorate_replica_last_sequence(P(0, replica), P(1, "x"), P(2, out)));
     EACH_NULL(2, quorate_replica_propose(P(0, replica), P(1, bytes), 1, NULL, NULL, NULL));
     EACH_NULL(1, quorate_replica_retry(P(0, replica), 1, NULL, NULL));

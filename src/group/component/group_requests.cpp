@@ -24,12 +24,12 @@ std::optional<Error> find_problem_in_topic(std::string_view topic) {
 }
 
 std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout,
- const char* what = "topic") {
+                                          const char* what = "topic") {
     constexpr std::size_t longest = consensus::StateMachine::max_topic_bytes;
     if (topic.size() > longest) {
-        return Error{ErrorCode::too_large, std::string(what) + " of " + std::to_string(topic.size()) +
-                                               " bytes exceeds the limit of " +
-                                               std::to_string(longest) + " bytes"};
+        return Error{ErrorCode::too_large,
+                     std::string(what) + " of " + std::to_string(topic.size()) +
+                         " bytes exceeds the limit of " + std::to_string(longest) + " bytes"};
     }
     if (timeout < shortest_wait || timeout > longest_wait) {
         return Error{ErrorCode::bad_argument, "invalid vote timeout " +

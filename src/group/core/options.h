@@ -1,6 +1,7 @@
 // The options of one GroupLoop, and its counters of dropped frames.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>

@@ -131,7 +131,8 @@ void Referee::given(Process& process, const io::Command& command) {
     const std::optional<Nanos> vote_timeout = note_proposal(process, command);
     std::visit(
         [&](const auto& each) {
-            requests_.accepted(process.life, each.request, name, now, vote_timeout.value_or(Nanos{}));
+            requests_.accepted(process.life, each.request, name, now,
+                               vote_timeout.value_or(Nanos{}));
             if constexpr (requires { each.wants_result; }) {
                 if (each.wants_result) results_.expected(process.life, each.request);
                 polls_.requested(process.life, each.request, each.min_yes);

@@ -13,7 +13,8 @@ namespace {
 }
 }  // namespace
 
-void RequestOutcomes::accepted(Life life, RequestId request, const char* what, Nanos now, Nanos vote_timeout) {
+void RequestOutcomes::accepted(Life life, RequestId request, const char* what, Nanos now,
+                               Nanos vote_timeout) {
     Open& open = open_[life];
     open.in_order.push_back({request, what, now, vote_timeout});
     open.unanswered.insert(request);

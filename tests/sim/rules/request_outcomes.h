@@ -16,7 +16,8 @@ class RequestOutcomes {
 public:
     /// A component's request was handed to its group. `now`: the member's CLOCK_MONOTONIC.
     /// A proposal may take `vote_timeout` longer than other requests.
-    void accepted(Life life, RequestId request, const char* what, Nanos now, Nanos vote_timeout = {});
+    void accepted(Life life, RequestId request, const char* what, Nanos now,
+                  Nanos vote_timeout = {});
     void answered(Life life, RequestId request);
     void left(Life life);
     /// Any other event was told.
