@@ -32,11 +32,11 @@ if(TARGET quorate::c)
   add_subdirectory(c)
 endif()
 
-# Tests of five examples in a simulated cluster. Within Quorate's own build, tests/kit builds them.
+# Tests of six examples in a simulated cluster. Within Quorate's own build, tests/kit builds them.
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   find_package(GTest QUIET)
   if(GTest_FOUND)
-    add_executable(example_tests tests/consensus_test.cpp tests/fleet_test.cpp tests/microgrid_test.cpp
+    add_executable(example_tests tests/consensus_test.cpp tests/depot_test.cpp tests/fleet_test.cpp tests/microgrid_test.cpp
                    tests/natural_depot_test.cpp tests/pump_test.cpp tests/standby_test.cpp)
     target_link_libraries(example_tests PRIVATE quorate::testing GTest::gtest_main)
   else()
