@@ -508,7 +508,7 @@ struct UserMachines {
 # The metadata of a user state machine (src/consensus/user_machines.h). Each of its command records
 # has five little-endian 64-bit words (index, the sender's high and low word, timestamp, and the
 # command's length), the command, and zeros up to a multiple of 8 bytes. From level 8, bit 63 of the
-# index marks a numbered command (OrderedMessage.forMachine).
+# index marks a numbered command (OrderedMessage.forMachine), and bit 62 a proposal.
 struct UserMachine {
   enum Phase { finished @0; abandoned @1; collecting @2; uploading @3; }
   name @0 :Data;

@@ -184,8 +184,8 @@ public:
     /// The first submit_once() or propose() raises the group to protocol level 8, which release 0.4.0
     /// cannot join or read. While a member of 0.4.0 is present, both fail with `refused` instead.
     Request submit_once(std::string source, std::uint64_t sequence, std::string command, Completion done = {});
-    /// Returns the last number of `source` that this replica has applied, or 0 if there is none. Call
-    /// sync() first to include all committed commands.
+    /// Returns the last number of `source` that this replica has applied, even if apply() threw for it, or
+    /// 0 if there is none. Call sync() first to include all committed commands.
     std::uint64_t last_sequence(std::string_view source) const;
     /// Opens a vote on a command of at most 64 KiB. Members get a VoteRequest with the command as its
     /// topic and with `machine` set, and answer with Group::send_vote(). If the outcome is yes, every
@@ -196,7 +196,9 @@ public:
     /// RequestDone::data, or fails like submit(), with these differences:
     /// - refused: the outcome is not yes. RequestDone::poll names the VoteResult, as it does on success.
     ///   It is none if the protocol level could not be raised (see submit_once()).
-    /// - unknown_outcome: the poll may be open or decided. retry() opens no second poll.
+    /// - unknown_outcome: the poll may be open or decided. retry() opens no second poll. It fails with
+    ///   too_late once 1,024 later polls have closed.
+    /// - reply_lost: the proposal has passed. This also occurs if this member was evicted at the decision.
     /// - would_block: the poll was not opened. Once it is open, no limit can reject the command.
     Request propose(std::string command, VoteOptions options = {}, Completion done = {});
     /// Repeats a command or proposal that ended with unknown_outcome, like Group::retry(). It is applied

@@ -91,27 +91,31 @@ struct CommandRecord {
     std::int64_t timestamp_ns = 0;
     std::uint64_t command_bytes = 0;
     bool is_numbered = false;  ///< true if the command is a NumberedCommand
+    bool is_proposal = false;  ///< true if `timestamp_ns` is the time at which its poll opened
 
     static constexpr std::size_t header_bytes = 40;
-    /// Stores `is_numbered` in the word of the index, which never has this bit set.
+    /// The two flags are stored in the word of the index, which never has these bits set.
     static constexpr std::uint64_t numbered_bit = std::uint64_t{1} << 63;
+    static constexpr std::uint64_t proposal_bit = std::uint64_t{1} << 62;
     /// Returns the size of the header, the command and its padding.
     std::size_t size() const {
         return header_bytes + aligned_size(static_cast<std::size_t>(command_bytes));
     }
     void write(char* to) const {
-        base::store_le64(to, index | (is_numbered ? numbered_bit : 0));
+        base::store_le64(
+            to, index | (is_numbered ? numbered_bit : 0) | (is_proposal ? proposal_bit : 0));
         base::store_le64(to + 8, sender.high);
         base::store_le64(to + 16, sender.low);
         base::store_le64(to + 24, static_cast<std::uint64_t>(timestamp_ns));
         base::store_le64(to + 32, command_bytes);
     }
     static CommandRecord read(const char* from) {
-        return {base::load_le64(from) & ~numbered_bit,
+        return {base::load_le64(from) & ~(numbered_bit | proposal_bit),
                 {base::load_le64(from + 8), base::load_le64(from + 16)},
                 static_cast<std::int64_t>(base::load_le64(from + 24)),
                 base::load_le64(from + 32),
-                (base::load_le64(from) & numbered_bit) != 0};
+                (base::load_le64(from) & numbered_bit) != 0,
+                (base::load_le64(from) & proposal_bit) != 0};
     }
 };
 

@@ -70,8 +70,15 @@ void StateMachine::take_proposal(std::uint64_t index, OpenPoll& command, Effects
 
 CommandStored StateMachine::decide_proposal(const Poll& poll, const PollClosed& result) {
     const Proposal& proposal = *poll.proposal;
-    if (result.outcome == Outcome::yes)
-        user_machines_.add_decided(result.index, poll.requester, proposal, poll.topic.view());
+    if (result.outcome == Outcome::yes) {
+        // A process that is gone cannot waive its command, so an exception from apply() would stop
+        // the machine for good.
+        const MemberRecord* const proposer = find_member(poll.requester);
+        const bool is_orphaned =
+            proposer == nullptr || proposer->run > proposal.request >> SeenRequests::run_shift;
+        user_machines_.add_decided(result.index, poll.requester, proposal, poll.topic.view(),
+                                   is_orphaned);
+    }
     return report_of_proposal(poll.requester, proposal.request, proposal.machine, result);
 }
 

@@ -23,6 +23,8 @@ class SeenRequests {
 public:
     /// The maximum range of serial numbers that one member may have outstanding.
     static constexpr std::uint64_t window = 65536;
+    /// A serial number holds its member's run from this bit on, so it is unique across restarts.
+    static constexpr int run_shift = 40;
     /// A flag in Range::index that marks a rejected request. No log index has this bit set.
     static constexpr std::uint64_t refused = std::uint64_t{1} << 63;
 

@@ -448,12 +448,19 @@ Result<CommandVersions> UserMachines::check_proposal(std::string_view name,
 }
 
 void UserMachines::add_decided(std::uint64_t index, MemberId proposer, const Proposal& proposal,
-                               std::string_view command) {
+                               std::string_view command, bool is_orphaned) {
     const auto machine = std::ranges::find(machines_, proposal.machine, &UserMachine::name);
     if (machine == machines_.end()) return;  // Only an inconsistent Raft snapshot can cause this.
-    command.copy(
-        machine->append({index_base_ + index, proposer, proposal.timestamp_ns, command.size()}),
-        command.size());
+    const CommandRecord record{.index = index_base_ + index,
+                               .sender = proposer,
+                               .timestamp_ns = proposal.timestamp_ns,
+                               .command_bytes = command.size(),
+                               .is_proposal = true};
+    command.copy(machine->append(record), command.size());
+    if (is_orphaned) {
+        add_waivers(*machine, {record.index});
+        control_changed_at_ = index;
+    }
     raise_versions(*machine, proposal.versions);
     record_versions(*machine, proposer);
     changed_at_ = index;

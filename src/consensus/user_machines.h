@@ -82,8 +82,8 @@ struct UserMachine {
         // member proposes, but never how a log entry changes the fields above.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
         /// The sorted indexes of the stored commands that their submitters will never report as
-        /// successful (ControlMachine::waived), or that came from an observer which has since left
-        /// with a version above members_version().
+        /// successful (ControlMachine::waived), that came from an observer which has since left
+        /// with a version above members_version(), or whose proposer was gone at the decision.
         std::vector<std::uint64_t> waived = {};
         /// The log index at which this machine was created, counted across incarnations. It
         /// distinguishes this machine from a removed one of the same name. It is 0 if the group's
@@ -157,9 +157,10 @@ public:
     /// Returns the versions that a command of `proposer` needs if it is proposed now. Returns an
     /// error if the machine is missing, or its commands have reached their limit.
     Result<CommandVersions> check_proposal(std::string_view name, MemberId proposer) const;
-    /// Stores the command of a proposal that has passed, regardless of the limit.
+    /// Stores the command of a proposal that has passed, regardless of the limit. Also waives it
+    /// if `is_orphaned`.
     void add_decided(std::uint64_t index, MemberId proposer, const Proposal& proposal,
-                     std::string_view command);
+                     std::string_view command, bool is_orphaned);
     /// Applies `command`, which advances a checkpoint or carries information about replicas. If
     /// `command` creates the machine, `full_members` is the number of replicas that the machine
     /// expects to start (Control::unseen).

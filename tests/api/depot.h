@@ -14,7 +14,7 @@ namespace quorate::testing {
 /// "throw" throws, and only the first 32 bytes of a command are recorded.
 struct DepotLedger final : StateMachine {
     std::string apply(std::string_view command, const CommandInfo& info) override {
-        if (command == "throw") throw std::runtime_error("injected");
+        if (command == "throw" || is_faulty) throw std::runtime_error("injected");
         last = info;
         text += std::string(command.substr(0, 32)) + ';';
         if (command.starts_with("reply "))
@@ -29,6 +29,7 @@ struct DepotLedger final : StateMachine {
     std::string text;
     CommandInfo last;
     int restores = 0;
+    bool is_faulty = false;  ///< makes every command throw
 };
 
 class Depot : public ::testing::Test {

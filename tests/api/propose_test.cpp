@@ -4,7 +4,15 @@
 namespace quorate::testing {
 namespace {
 
-using Propose = Depot;
+class Propose : public Depot {
+protected:
+    /// Waits until a snapshot has replaced the commands that are about to be stored.
+    void await_compaction() {
+        cluster.run_for(100ms);
+        EXPECT_TRUE(cluster.run_until(
+            [&] { return at(0).group.metrics().machines.at(0).command_bytes == 0; }));
+    }
+};
 
 TEST_F(Propose, EveryReplicaAppliesTheCommandAtTheDecision) {
     start();
@@ -78,6 +86,73 @@ TEST_F(Propose, IsAppliedAfterTheProposerAndTheLeaderHaveDied) {
     ASSERT_TRUE(cluster.run_until([&] { return !at(2).results.empty(); }));
     cluster.restart(host(1));
     for (const std::size_t i : {1, 2, 3, 4}) EXPECT_EQ(synced(i), "orphan;");
+}
+
+TEST_F(Propose, ACommandThatThrowsAfterItsProposerHasLeftDoesNotStopTheMachine) {
+    start();
+    (void)open(1, "throw");
+    cluster.stop(host(1));
+    ASSERT_TRUE(cluster.run_until([&] { return at(0).group.members().size() == 2; }));
+    vote_yes({0, 2});
+    ASSERT_TRUE(cluster.run_until([&] { return replica(0).problem().has_value(); }));
+    EXPECT_EQ(synced(0), "");
+    EXPECT_EQ(outcome(replica(0).submit("next", keep())), "ok:1");
+}
+
+TEST_F(Propose, ACommandThatThrowsAfterItsProposerHasRestartedDoesNotStopTheMachine) {
+    spec.durable = true;
+    start();
+    (void)open(1, "throw");
+    cluster.crash(host(1));
+    cluster.restart(host(1));
+    EXPECT_EQ(synced(1), "");
+    at(1).replica.reset();
+    vote_yes({0, 2});
+    ASSERT_TRUE(cluster.run_until([&] { return replica(0).problem().has_value(); }));
+    EXPECT_EQ(synced(0), "");
+    EXPECT_EQ(outcome(replica(0).submit("next", keep())), "ok:1");
+}
+
+TEST_F(Propose, AProposerThatWasEvictedAtTheDecisionReportsNoSuccess) {
+    start();
+    const Request request = open(1, "waived");
+    cluster.isolate(host(1));
+    ASSERT_TRUE(cluster.run_until([&] { return at(0).group.members().size() == 2; }));
+    vote_yes({0, 2});
+    ASSERT_TRUE(cluster.run_until([&] { return !at(0).results.empty(); }));
+    cluster.heal();
+    EXPECT_EQ(outcome(request), "reply_lost");
+    EXPECT_EQ(synced(1), "waived;");
+}
+
+TEST_F(Propose, ALongPollDoesNotExpireNewerReplies) {
+    options.snapshot_after_bytes = 1000;
+    start();
+    (void)open(0, std::string(1000, 'x'), 200s);
+    cluster.run_for(100s);
+    const Request request = replica(1).submit("fresh", keep());
+    cluster.hang(host(1));
+    cluster.run_for(100ms);
+    vote_yes({0, 2});
+    await_compaction();
+    cluster.resume(host(1));
+    EXPECT_EQ(outcome(request), "ok:1");
+    EXPECT_EQ(at(1).ledger.restores, 1);
+}
+
+TEST_F(Propose, ALongPollDoesNotExpireItsOwnReply) {
+    options.snapshot_after_bytes = 1000;
+    start();
+    const Request request = open(1, "slow", 200s);
+    cluster.run_for(100s);
+    cluster.hang(host(1));
+    vote_yes({0, 2});
+    ASSERT_TRUE(cluster.run_until([&] { return !at(0).results.empty(); }));
+    ASSERT_TRUE(replica(0).submit(std::string(1000, 'x')));
+    await_compaction();
+    cluster.resume(host(1));
+    EXPECT_EQ(outcome(request), "ok:1");
+    EXPECT_EQ(at(1).ledger.restores, 1);
 }
 
 TEST_F(Propose, TheRequestOutlastsAChangeOfLeader) {

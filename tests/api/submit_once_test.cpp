@@ -1,5 +1,6 @@
 // Tests Replicated::submit_once() and last_sequence().
 #include "depot.h"
+#include "quorate/registry.h"
 
 namespace quorate::testing {
 namespace {
@@ -14,6 +15,23 @@ protected:
         ASSERT_EQ(once(1, "meter", 6, "b"), "ok:2");
         ASSERT_TRUE(cluster.run_until(
             [&] { return at(0).group.metrics().machines.at(0).command_bytes == 0; }));
+    }
+    /// Commits command 5 of "meter" while member 0 has no replica, so that member 0 waives it.
+    void commit_a_waived_command() {
+        const Request request = replica(0).submit_once("meter", 5, "a", keep());
+        at(0).replica.reset();
+        ASSERT_EQ(outcome(request), "unknown_outcome");
+        cluster.run_for(100ms);
+        at(0).replica.emplace(at(0).group, "ledger", at(0).ledger);
+    }
+    void expect_no_overtaking_at(std::size_t i) {
+        const Request request = replica(i).submit_once("meter", 1, "a", keep());
+        std::optional<RequestDone> change;
+        ASSERT_TRUE(at(i).group.registry().create("/later", "", {},
+                                                  [&](const RequestDone& each) { change = each; }));
+        EXPECT_EQ(outcome(request), "ok:1");
+        ASSERT_TRUE(cluster.run_until([&] { return change.has_value(); }));
+        EXPECT_TRUE(change->ok());
     }
     void expect_the_table_at(std::size_t i) {
         EXPECT_EQ(synced(i), "a;b;");
@@ -64,6 +82,59 @@ TEST_F(SubmitOnce, ACommandThatThrowsUsesItsNumber) {
     EXPECT_EQ(synced(2), "");
     EXPECT_EQ(once(2, "meter", 1, "x"), "machine_failed");
     EXPECT_EQ(once(2, "meter", 2, "a"), "ok:1");
+}
+
+TEST_F(SubmitOnce, AnAcknowledgedDuplicateProtectsAWaivedCommand) {
+    start();
+    cluster.run_for(2s);
+    for (const std::size_t i : {1, 2}) {
+        at(i).ledger.is_faulty = true;
+        cluster.hang(host(i));
+    }
+    commit_a_waived_command();
+    ASSERT_EQ(once(0, "meter", 5, "a"), "ok:1");
+    cluster.hang(host(0));
+    for (const std::size_t i : {1, 2}) cluster.resume(host(i));
+    cluster.run_for(5s);
+    for (const std::size_t i : {1, 2}) at(i).ledger.is_faulty = false;
+    cluster.resume(host(0));
+    for (const std::size_t i : {1, 2, 0}) EXPECT_EQ(synced(i), "a;");
+}
+
+TEST_F(SubmitOnce, ADuplicateIsNotAcknowledgedWhileACheckpointMayDropTheCommand) {
+    start();
+    cluster.run_for(2s);
+    at(1).ledger.is_faulty = true;
+    cluster.hang(host(2));
+    commit_a_waived_command();
+    EXPECT_EQ(once(0, "meter", 5, "a"), "unknown_outcome");
+    at(1).ledger.is_faulty = false;
+    cluster.resume(host(2));
+    EXPECT_EQ(synced(1), "a;");
+    EXPECT_EQ(once(0, "meter", 5, "a"), "ok:1");
+}
+
+TEST_F(SubmitOnce, ADuplicateOfACommandThatThrowsEverywhereDoesNotStopTheMachine) {
+    start();
+    ASSERT_TRUE(replica(1).submit_once("meter", 1, "throw"));
+    ASSERT_TRUE(replica(2).submit_once("meter", 1, "throw"));
+    EXPECT_EQ(once(1, "meter", 1, "throw"), "machine_failed");
+    for (const std::size_t i : {0, 1, 2}) EXPECT_EQ(synced(i), "");
+    EXPECT_EQ(once(2, "meter", 2, "a"), "ok:1");
+}
+
+TEST_F(SubmitOnce, ARegistryChangeDoesNotOvertakeACommandThatAwaitsTheLeadersLevel) {
+    spec.size = 21;  // In a group this large, most followers have exchanged no Hello.
+    start();
+    cluster.elect(host(17));
+    await_current(12);
+    expect_no_overtaking_at(12);
+}
+
+TEST_F(SubmitOnce, ARegistryChangeDoesNotOvertakeACommandThatWaitsBehindAnAction) {
+    for (int i = 0; i < 3; ++i) add();
+    ASSERT_TRUE(at(1).group.request_action("switch", at(1).group.action_time() + 10s));
+    expect_no_overtaking_at(1);
 }
 
 TEST_F(SubmitOnce, ChecksItsArguments) {

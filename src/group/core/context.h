@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "consensus/seen_requests.h"
 #include "group/core/audit_log.h"
 #include "group/core/copy_budget.h"
 #include "group/core/event_outbox.h"
@@ -55,7 +56,7 @@ struct Context {
     Lifecycle life;
     /// Returns the base from which this process numbers its requests and its Sync queries. Each run
     /// has a different base, so a restarted member never reuses a number.
-    std::uint64_t numbers_before_run() const { return run << 40; }
+    std::uint64_t numbers_before_run() const { return run << consensus::SeenRequests::run_shift; }
     Moment time{};
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
     /// In that case options.spec.max_voters is 7 (base::exchanged_max_voters()).

@@ -167,8 +167,8 @@ bool Proposer::has_to_wait() const {
     return inside_.refused_in == group_.term() && context_.now() < inside_.refused_until;
 }
 
-void Proposer::change_registry(io::SendTransaction& change) {
-    const base::Nanos deadline = context_.now() + request_timeout;
+void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline) {
+    deadline = std::min(deadline, context_.now() + request_timeout);
     if (changes_.empty() && !has_to_wait()) return change_registry(change, deadline, false);
     changes_.push_back({std::move(change), deadline});
 }
@@ -212,7 +212,8 @@ Payload Proposer::message_to_retry(RequestId request) const {
     return found ? message.data : Payload();
 }
 
-void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
+void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged,
+                     const std::optional<Error>& level_problem) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
         context_.failed(
@@ -241,9 +242,21 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     }
     if (auto* message = std::get_if<consensus::OrderedMessage>(&*command)) message->again = true;
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&*command)) change->again = true;
-    if (auto* poll = std::get_if<consensus::OpenPoll>(&*command)) poll->proposal->again = true;
-    const auto error =
-        propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
+    std::optional<Error> error;
+    if (auto* poll = std::get_if<consensus::OpenPoll>(&*command)) {
+        poll->proposal->again = true;
+        // As for the first attempt, leave room for the votes that the proposal may need.
+        const std::size_t bound = context_.options.member.mailbox_commands;
+        if (2 * requests_.size() >= bound) {
+            error = Error{ErrorCode::would_block,
+                          "cannot retry a proposal while half of mailbox_commands (" +
+                              std::to_string(bound) +
+                              ") requests are pending: retry when some have completed"};
+        }
+    }
+    if (level_problem && consensus::needs_exactly_once(*command)) error = level_problem;
+    if (!error)
+        error = propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
     if (error) {
         inside_.retries.asked_again(*serial, again.request, context_.now());
         context_.failed(again.request, *error);

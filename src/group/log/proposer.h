@@ -68,8 +68,8 @@ public:
     std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
-    /// short, and most components would only retry.
-    void change_registry(io::SendTransaction& change);
+    /// short, and most components would only retry. `deadline` is as for ask().
+    void change_registry(io::SendTransaction& change, base::Nanos deadline = base::never);
     /// Proposes the ordered message or registry change `again.of` again. The retry reuses the
     /// original request id, so the command is applied at most once. The outcome is reported under
     /// `again.request`, without a new proposal if it is already known. `staged` is null, or a copy
@@ -78,7 +78,10 @@ public:
     /// A leader's request is proposed again only while this member leads in the same term. After
     /// that, the retry only reports what became of the earlier attempts, as soon as the log shows
     /// it.
-    void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
+    ///
+    /// If `level_problem` is set, a command of protocol level 8 fails with it, and stays retryable.
+    void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr,
+               const std::optional<Error>& level_problem = {});
     /// Returns the data that a retry of `request` would send. Returns an empty payload unless
     /// `request` is an ordered message that can still be retried.
     Payload message_to_retry(RequestId request) const;

@@ -44,6 +44,12 @@ bool is_of_level_8(const io::Command& command) {
     return message != nullptr && message->is_numbered;
 }
 
+/// Returns whether the group rejects `command` once it has applied a later request of this kind
+/// (consensus::SeenRequests).
+bool is_deduplicated(const io::Command& command) {
+    return base::is_one_of<io::SendOrdered, io::SendTransaction>(command) || is_of_level_8(command);
+}
+
 /// Returns the data of an unreplicated message, question or answer, which is put into a frame as it
 /// is. Returns null for any other command, including Publish.
 Payload* unencoded_data_of(io::Command& command) {
@@ -73,14 +79,20 @@ struct CommandHandler::Commands {
                             std::move(command.data), command.leader_term);
     }
 
-    /// Fails `request` and returns false if the leader could not even refuse a command of level 8.
-    bool check_level_8(RequestId request) const {
-        if (!handler.doubts_leader_level() || parts.proposer.check_can_commit()) return true;
+    /// Returns an error if the leader could not even refuse a command of level 8.
+    std::optional<Error> find_level_problem() const {
+        if (!handler.doubts_leader_level() || parts.proposer.check_can_commit())
+            return std::nullopt;
         const MemberId leader = parts.group.leader();
         const MemberRecord* record = parts.group.find(leader);
-        context.failed(request,
-                       member_lacks_level_8(record != nullptr ? record->name : leader.hex()));
-        return false;
+        return member_lacks_level_8(record != nullptr ? record->name : leader.hex());
+    }
+
+    /// Fails `request` and returns false if find_level_problem() returns an error.
+    bool check_level_8(RequestId request) const {
+        const std::optional<Error> problem = find_level_problem();
+        if (problem) context.failed(request, *problem);
+        return !problem;
     }
 
     void operator()(io::SendOrdered& command) const {
@@ -144,7 +156,7 @@ struct CommandHandler::Commands {
             return;
         }
         if (parts.inside) parts.inside->lock_revoker.note_identities(command);
-        parts.proposer.change_registry(command);
+        parts.proposer.change_registry(command, deadline);
     }
 
     template <class Asked>
@@ -321,7 +333,14 @@ struct CommandHandler::Commands {
 
     void operator()(io::Subscribe& command) const { parts.news.subscribe(command); }
     void operator()(io::SetProperty& command) const { parts.properties.set(command); }
-    void operator()(io::RetryOrdered& command) const { parts.proposer.retry(command, staged); }
+    void operator()(io::RetryOrdered& command) const {
+        std::optional<Error> problem = find_level_problem();
+        // The first attempt may still take effect, and `refused` would be a final outcome.
+        if (problem) problem->code = ErrorCode::no_leader;
+        if (problem && handler.peers_.level_of(parts.group.leader()) == 0)
+            parts.discovery.verify(parts.sender.endpoint_of(parts.group.leader()));
+        parts.proposer.retry(command, staged, problem);
+    }
 };
 
 /// Handles the backlog and then `commands`, in order, until this loop iteration has copied its
@@ -422,7 +441,11 @@ void CommandHandler::on_command(io::Command& command, std::unique_ptr<StagedCopy
     // voters' wall clocks have been measured.
     const bool overtakes =
         context_.life.was_led() && base::is_one_of<io::SendVote, io::CallOffAction>(command);
-    if (waits && !overtakes && waits_for_join(command)) {
+    // A registry change that overtook such a queued request would make it fail with too_late.
+    const bool keeps_order =
+        is_deduplicated(command) &&
+        std::ranges::any_of(early_requests_, is_deduplicated, &EarlyRequest::command);
+    if (keeps_order || (waits && !overtakes && waits_for_join(command))) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }

@@ -162,7 +162,18 @@ bool OlderPeers::may_send_to(MemberId id, std::uint16_t log_level) {
     const std::uint16_t level =
         std::max(required_level(), context_.options.required_level(log_level));
     if (peers_.is_older(id)) return false;
-    if (lacks(id, level)) return false;
+    if (lacks(id, level)) {
+        // take() reports the member only once the level is committed, which may need that member.
+        if (const MemberRecord* member = level > required_level() ? group_.find(id) : nullptr) {
+            access_.post_notice(
+                member->name + " at " + member->endpoint +
+                " runs a release of Quorate before 0.5.0, and gets no entries from this leader. "
+                "The "
+                "group is adopting protocol level 8 for propose() or submit_once(), so update that "
+                "member");
+        }
+        return false;
+    }
     if (!group_.leads()) {
         // A durable candidate queries the voters now, so that its first Appends need not wait.
         if (context_.run > 0 && group_.raft->role() != raft::Role::follower)

@@ -401,9 +401,8 @@ void MachineReplica::apply_next(const UserMachine& stored) {
     signals().cursor.store(cursor_, std::memory_order_relaxed);
     if (numbered) {
         if (auto outcome = sources_.check(*numbered)) {
-            // The digests count every stored command of a submitter, as its waivers do.
-            if (compares_snapshots_) digests_.add(record, {}, false);
-            return replies_.add(record, std::move(*outcome));
+            return skip_numbered(record, sources_.original_index(*numbered), std::move(*outcome),
+                                 is_first_attempt);
         }
         call.command = numbered->command;
     }
@@ -418,9 +417,43 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
                                               std::to_string(record.index) + ": " + *what);
         call.reply = {problem_->message, RecentReplies::Reply::Kind::failed};
+    } else if (record.is_proposal && record.sender == status_.member &&
+               std::ranges::binary_search(stored.control->waived, record.index)) {
+        // The group has waived the command for this member, so a snapshot may still drop it.
+        call.reply = {
+            "the proposal has passed, but its reply is not available, because this member "
+            "was out of the group or had no replica: do not propose it again",
+            RecentReplies::Reply::Kind::lost};
     }
-    if (numbered) sources_.add(*numbered, call.reply);
+    if (numbered) sources_.add(*numbered, record.index, call.reply);
     replies_.add(record, std::move(call.reply));
+}
+
+/// A duplicate that succeeds acknowledges its original, even if that was waived. So no snapshot may
+/// drop the original's effect unless the duplicate is waived too.
+void MachineReplica::skip_numbered(const CommandRecord& record, std::uint64_t original_index,
+                                   RecentReplies::Reply outcome, bool is_first_attempt) {
+    const bool has_failed =
+        std::ranges::binary_search(failed_, original_index, {}, &io::FailedCommand::index);
+    if (has_failed) failed_.push_back({record.index, record.sender});
+    // The digests count every stored command of a submitter, as its waivers do.
+    if (compares_snapshots_) digests_.add(record, {}, has_failed);
+    if (!is_first_attempt) return replies_.add(record, std::move(outcome));
+
+    // The snapshots for a checkpoint between the two commands cannot account for the duplicate.
+    const UserMachine::Control& control = *stored().control;
+    const bool may_be_dropped = control.checkpoint.is_running() &&
+                                original_index < control.checkpoint.id &&
+                                control.checkpoint.id < record.index &&
+                                (std::ranges::binary_search(control.waived, original_index) ||
+                                 std::ranges::binary_search(status_.waived, original_index));
+    const bool reports_failure = outcome.kind == RecentReplies::Reply::Kind::failed;
+    if (reports_failure || may_be_dropped) {
+        status_.waived.push_back(record.index);
+        status_changed_ = true;
+    }
+    // Without a reply, the request ends with unknown_outcome.
+    if (reports_failure || !may_be_dropped) replies_.add(record, std::move(outcome));
 }
 
 bool MachineReplica::is_trusted() const {

@@ -126,6 +126,9 @@ private:
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
     void apply_next(const UserMachine& stored);
+    /// Handles a numbered command that the table of sources has answered with `outcome`.
+    void skip_numbered(const consensus::CommandRecord& record, std::uint64_t original_index,
+                       RecentReplies::Reply outcome, bool is_first_attempt);
     void invalidate();
     void update_status(const UserMachine& stored);
     void publish_claim();

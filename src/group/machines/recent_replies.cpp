@@ -15,15 +15,27 @@ void RecentReplies::Sender::pop_front() {
     entries.pop_front();
 }
 
+/// A proposal's timestamp may be long before its decision, so its reply ages from the next command.
+void RecentReplies::advance_time(std::int64_t now_ns) {
+    now_ns_ = now_ns;
+    if (!std::exchange(has_undated_, false)) return;
+    for (auto& [id, sender] : senders_) {
+        for (auto entry = sender.entries.rbegin();
+             entry != sender.entries.rend() && std::exchange(entry->is_undated, false); ++entry)
+            entry->timestamp_ns = now_ns;
+    }
+}
+
 void RecentReplies::add(const CommandRecord& command, Reply reply) {
-    now_ns_ = command.timestamp_ns;
+    if (!command.is_proposal || command.timestamp_ns > now_ns_) advance_time(command.timestamp_ns);
     const bool own = command.sender == own_;
     if (!own && reply.text.size() > max_bytes) return;
     Sender& sender = senders_[command.sender];
     if (command.index <= sender.last_index) return;
     sender.last_index = command.index;
     sender.bytes += reply.text.size();
-    sender.entries.push_back({command.index, command.timestamp_ns, std::move(reply)});
+    sender.entries.push_back({command.index, now_ns_, std::move(reply), command.is_proposal});
+    has_undated_ |= command.is_proposal;
     while (sender.entries.size() > (own ? own_limit_ : max_count) ||
            (!own && sender.bytes > max_bytes)) {
         sender.pop_front();

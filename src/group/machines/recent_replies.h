@@ -59,6 +59,7 @@ private:
         std::uint64_t index = 0;
         std::int64_t timestamp_ns = 0;
         std::optional<Reply> reply;  ///< nullopt once taken
+        bool is_undated = false;     ///< true for a proposal's reply until advance_time() has run
     };
     struct Sender {
         std::deque<Entry> entries;  ///< sorted by index
@@ -66,12 +67,14 @@ private:
         std::uint64_t last_index = 0;
         void pop_front();
     };
+    void advance_time(std::int64_t now_ns);
     bool is_old(const Entry& entry) const;
 
     MemberId own_;
     std::size_t own_limit_ = 0;
     std::map<MemberId, Sender> senders_;
-    std::int64_t now_ns_ = 0;  ///< the timestamp of the last command
+    std::int64_t now_ns_ = 0;   ///< the timestamp of the last command that was no older proposal
+    bool has_undated_ = false;  ///< true if any Entry::is_undated may be set
 };
 
 }  // namespace quorate::group

@@ -166,7 +166,12 @@ void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
         return index >= control.snapshot_id && !std::ranges::binary_search(control.waived, index);
     };
     // Waivers are proposed in order and without gaps, so if the last one is replicated, all are.
-    if (replica.waived.empty() || !is_missing(replica.waived.back())) return;
+    // But the group itself may have waived the last one, for a proposal. So check the list again
+    // whenever an attempt is due.
+    if (replica.waived.empty()) return;
+    if (!is_missing(replica.waived.back()) &&
+        (context_.now() < tracked.waivers_due || std::ranges::none_of(replica.waived, is_missing)))
+        return;
     if (!take_attempt(tracked.waivers_due) && tracked.last_waived == replica.waived.back()) return;
     tracked.last_waived = replica.waived.back();
     consensus::ControlMachine command = annotation(replica.name);

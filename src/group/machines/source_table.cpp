@@ -57,17 +57,25 @@ std::optional<SourceTable::Reply> SourceTable::check(
                            " bytes and was not kept: continue with the next number");
 }
 
-void SourceTable::add(const consensus::NumberedCommand& command, const Reply& reply) {
+void SourceTable::add(const consensus::NumberedCommand& command, std::uint64_t index,
+                      const Reply& reply) {
     auto found = sources_.find(command.source);
     if (found == sources_.end())
         found = sources_.emplace(command.source, Source{command.sequence, 0, {}}).first;
     Source& source = found->second;
     source.last = command.sequence;
+    source.index = index;
     if (reply.kind == ReplyKind::ok && reply.text.size() <= max_reply_bytes) {
         source.reply = reply;
     } else {
         source.reply = {{}, reply.kind == ReplyKind::ok ? ReplyKind::lost : reply.kind};
     }
+}
+
+std::uint64_t SourceTable::original_index(const consensus::NumberedCommand& command) const {
+    const auto found = sources_.find(command.source);
+    return found != sources_.end() && found->second.last == command.sequence ? found->second.index
+                                                                             : 0;
 }
 
 std::uint64_t SourceTable::last_sequence(std::string_view source) const {

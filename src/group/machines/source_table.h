@@ -29,8 +29,11 @@ public:
     /// Returns nullopt if `command` must be applied. Otherwise returns the outcome for its
     /// submitter.
     std::optional<Reply> check(const consensus::NumberedCommand& command) const;
-    /// Records that `command`, which check() has accepted, was applied with `reply`.
-    void add(const consensus::NumberedCommand& command, const Reply& reply);
+    /// Records that `command`, which check() has accepted, was applied at `index` with `reply`.
+    void add(const consensus::NumberedCommand& command, std::uint64_t index, const Reply& reply);
+    /// Returns the index of the command that `command` repeats, if that is its source's last one
+    /// and was added since the last read(). Otherwise returns 0.
+    std::uint64_t original_index(const consensus::NumberedCommand& command) const;
     /// Returns 0 if `source` is unknown.
     std::uint64_t last_sequence(std::string_view source) const;
 
@@ -43,7 +46,8 @@ private:
     struct Source {
         std::uint64_t first = 0;
         std::uint64_t last = 0;
-        Reply reply;  ///< to the command `last`; without text unless its kind is `ok`
+        Reply reply;              ///< to the command `last`; without text unless its kind is `ok`
+        std::uint64_t index = 0;  ///< of the command `last`; not encoded
     };
     std::map<std::string, Source, std::less<>> sources_;
 };

@@ -21,8 +21,8 @@ std::string stored_source_table() {
 TEST(SourceTable, WritesAndReadsTheStoredFormat) {
     SourceTable table;
     EXPECT_EQ(table.encode(), "") << "a snapshot without sources keeps the format of level 7";
-    table.add({"meter", 5, ""}, {"earlier"});
-    table.add({"meter", 6, ""}, {"ok"});
+    table.add({"meter", 5, ""}, 1, {"earlier"});
+    table.add({"meter", 6, ""}, 2, {"ok"});
     EXPECT_EQ(table.encode(), stored_source_table());
 
     const std::string bytes = stored_source_table() + "replies";
