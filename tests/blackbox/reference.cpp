@@ -240,10 +240,12 @@ TEST(Reference, documents_every_event_with_its_fields) {
     direct.from_leader = true;
     VoteRequest action;
     action.subject = Subject::action;
+    VoteRequest proposal;
+    proposal.machine = "ledger";
     VoteResult unsynchronised;
     unsynchronised.unsynchronised = {MemberId{}};
     unsynchronised.min_yes_unreachable = true;
-    events.insert(events.end(), {message, direct, action, unsynchronised});
+    events.insert(events.end(), {message, direct, action, proposal, unsynchronised});
     std::map<std::string, Words> all;
     for (const Event& event : events) {
         const auto described = apps::describe_event(event);

@@ -168,9 +168,8 @@ bool OlderPeers::may_send_to(MemberId id, std::uint16_t log_level) {
             access_.post_notice(
                 member->name + " at " + member->endpoint +
                 " runs a release of Quorate before 0.5.0, and gets no entries from this leader. "
-                "The "
-                "group is adopting protocol level 8 for propose() or submit_once(), so update that "
-                "member");
+                "The group is adopting protocol level 8 for propose() or submit_once(), so update "
+                "that member");
         }
         return false;
     }
