@@ -5,10 +5,10 @@
 #include <ctime>
 #include <sstream>
 
+#include "apps/common/budget_output.h"
 #include "apps/common/clock_output.h"
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
-#include "apps/common/budget_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/option_words.h"
 #include "apps/common/path_output.h"
@@ -539,7 +539,9 @@ Json describe_data(const InspectedNode& node) {
 Json changes_between(const Json& before, const Json& now) {
     Json changes;
     for (const auto& [field, value] : now.items()) {
-        if (field == "commit_index" || field == "machines" || field == "budgets" || field == "paths") continue;
+        if (field == "commit_index" || field == "machines" || field == "budgets" ||
+            field == "paths")
+            continue;
         const auto known = before.find(field);
         if (known == before.end() || *known != value) changes[field] = value;
     }

@@ -127,7 +127,8 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
         const Arrivals& from = incoming_[i];
         if (from.number == 0) continue;
         packet.report_count = static_cast<std::uint8_t>(i + 1);
-        // On a path that reorders, the latest gaps are probably packets that are still on their way.
+        // On a path that reorders, the latest gaps are probably packets that are still on their
+        // way.
         const std::uint64_t recent = (std::uint64_t{1} << std::min(2 * from.reordering, 63U)) - 1;
         const double lost = std::max(from.missed - std::popcount(from.missing & recent), 0.0);
         packet.reports[i] = {from.sequence, packet.sent_us + from.clock_offset_us,

@@ -262,11 +262,11 @@ void describe_state_machines(Describer& to) {
 void describe_budgets(Describer& to) {
     const auto per_budget = [&](const char* name, const char* help,
                                 std::uint64_t BudgetStatus::*field) {
-        to.labelled(name, help, MetricType::Gauge,
-                    [&](FamilyBuilder& family, const NamedMetrics& of) {
-                        for (const BudgetStatus& budget : of.metrics.budgets)
-                            family.add(of, static_cast<double>(budget.*field), {{"budget", budget.path}});
-                    });
+        to.labelled(
+            name, help, MetricType::Gauge, [&](FamilyBuilder& family, const NamedMetrics& of) {
+                for (const BudgetStatus& budget : of.metrics.budgets)
+                    family.add(of, static_cast<double>(budget.*field), {{"budget", budget.path}});
+            });
     };
     // Holders of one name share a series, as a restarted holder and its former process do.
     const auto per_holder = [&](const char* name, const char* help, auto value) {

@@ -118,7 +118,8 @@ BudgetStatus FrameReader::budget_status(capn::BudgetStatus::Reader source) {
     BudgetStatus read{sentence(source.getPath()), source.getTotal(), source.getRequestedTotal(),
                       source.getFloor(), source.getFloors()};
     require(!read.path.empty(), "a budget without a path in a status response");
-    require(source.getHolders().size() <= max_listed_holders, "too many holders in a status response");
+    require(source.getHolders().size() <= max_listed_holders,
+            "too many holders in a status response");
     for (const auto each : source.getHolders()) {
         read.holders.push_back({sentence(each.getName()), each.getWant(), each.getShare(),
                                 each.getHung(), each.getGone()});

@@ -8,7 +8,8 @@ static void note_held(void* context, uint64_t held) {
 static void holders_share_a_budget(void) {
     Member *leader, *follower;
     start_pair(&leader, &follower);
-    quorate_budget_options options = {sizeof options, 19, 10, 0, 50 * QUORATE_MS, 1000 * QUORATE_MS};
+    quorate_budget_options options = {sizeof options,   19, 10, 0, 50 * QUORATE_MS,
+                                      1000 * QUORATE_MS};
     quorate_budget *modest, *greedy;
     FAILS(quorate_budget_create(leader->group, "/feed", &options, &modest), QUORATE_BAD_ARGUMENT,
           "below the floors");

@@ -159,7 +159,8 @@ public:
         guarded_.follow();
         for (const GuardedNode& each : guarded_.now()) {
             const registry::Node* node = tree.find(each.path);
-            if (node == nullptr || node->created_at != each.created_at) *each.removed = each.created_at;
+            if (node == nullptr || node->created_at != each.created_at)
+                *each.removed = each.created_at;
         }
         const std::vector<std::string>& paths = watched_paths_.now();
         return std::any_of(paths.begin(), paths.end(),

@@ -140,8 +140,8 @@ private:
             IncarnationId incarnation;
         };
         std::map<RequestId, OnItsWay> ordered;
-        std::map<RequestId, OnItsWay> unknown;  ///< … whose outcome it was not told
-        std::vector<RequestId> asked;           ///< in this turn
+        std::map<RequestId, OnItsWay> unknown;         ///< … whose outcome it was not told
+        std::vector<RequestId> asked;                  ///< in this turn
         std::map<RequestId, Nanos> proposal_timeouts;  ///< of proposals and their retries
         struct Acknowledged {
             IncarnationId incarnation;

@@ -62,8 +62,8 @@ struct Counters {
     std::uint64_t fences = 0;
     std::uint64_t continuations = 0;  ///< successful calls of continue_alone()
     std::uint64_t readiness_changes = 0;
-    std::uint64_t leader_commands = 0;  ///< log entries from submit_as_leader()
-    std::uint64_t proposals = 0;        ///< that completed with a reply or a refusal
+    std::uint64_t leader_commands = 0;    ///< log entries from submit_as_leader()
+    std::uint64_t proposals = 0;          ///< that completed with a reply or a refusal
     std::uint64_t numbered_commands = 0;  ///< calls of submit_once() whose outcome was checked
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
