@@ -3,6 +3,7 @@
 // machine that can drive the plant must stay on, and get the lease.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/random.h"
