@@ -299,6 +299,7 @@ void ReplicaHost::submit_once(MachineRecord& machine) {
     const std::string name = machine.name + consensus::AddressedCommand::numbered_mark;
     for (auto count = random_.one_in(4) ? 3 : 1; count > 0; --count, ++sequence) {
         const std::string command = numbered::command_of(source, sequence);
+        machine.numbered_attempts.insert(command);
         const std::string body = consensus::NumberedCommand{source, sequence, command}.encode();
         const consensus::AddressedCommand addressed{name, body};
         std::string bytes(addressed.size(), '\0');
@@ -434,11 +435,13 @@ void ReplicaHost::check_numbered(const RequestDone& done, const Pending& request
         ++world_.counters().numbered_commands;
         return numbered::check_outcome(local.who, machine.history, state, request.command, done);
     }
+    // A duplicate is not acknowledged while a checkpoint may still drop its waived original.
+    const bool is_duplicate = machine.numbered_attempts.count(request.command) > 1;
     const bool is_explained =
         done.error->code == ErrorCode::machine_failed
             ? machine.threw_for.contains(request.command)
             : done.error->code == ErrorCode::unknown_outcome &&
-                  (local.replica->fault() || local.restored_from > done.index);
+                  (local.replica->fault() || local.restored_from > done.index || is_duplicate);
     if (!is_explained)
         broken("a submitter gets the agreed reply", local.who + ": " + done.error->message);
 }

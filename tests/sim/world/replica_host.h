@@ -22,9 +22,10 @@ struct MachineRecord {
     std::string name;
     ReplicatedOptions options;
     ReplicasAgree history;
-    bool tainted = false;                     ///< true once a fault has changed a replica's state
-    bool had_faults = false;                  ///< true once any fault has been injected
-    std::set<std::string> threw_for = {};     ///< the commands for which apply() has thrown
+    bool tainted = false;                  ///< true once a fault has changed a replica's state
+    bool had_faults = false;               ///< true once any fault has been injected
+    std::set<std::string> threw_for = {};  ///< the commands for which apply() has thrown
+    std::multiset<std::string> numbered_attempts = {};  ///< the commands of all submit_once() calls
     std::set<std::string> acknowledged = {};  ///< the commands whose submitters got a reply
     std::set<std::string> attempted = {};     ///< the commands that their submitters have applied
     /// For each value of State::skipped, the previous value and the command that was skipped.
