@@ -101,7 +101,7 @@ struct ActionTerms {
     bool is_past(const Stamp& stamp) const { return at + tolerance < stamp.earliest; }
     bool operator==(const ActionTerms&) const = default;
 };
-/// What makes a poll a *proposal*: a vote on a command for a user state machine.
+/// The extra fields of a *proposal*, which is a poll on a command for a user state machine.
 struct ProposalTerms {
     std::string machine;
     std::int64_t timestamp_ns = 0;    ///< the leader's CLOCK_REALTIME

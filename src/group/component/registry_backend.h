@@ -36,7 +36,7 @@ public:
 };
 
 struct RegistryBackend {
-    /// What a Budget needs to know of its member.
+    /// The values of the member that a Budget uses.
     struct MemberFacts {
         std::string name;
         GroupSpec spec;
