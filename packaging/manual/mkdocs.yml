@@ -11,4 +11,5 @@ theme:
 markdown_extensions:
   - sane_lists
   - pymdownx.highlight
-  - pymdownx.superfences
+  - pymdownx.superfences:
+      preserve_tabs: true

@@ -27,3 +27,13 @@ add_test(NAME house.reference
          COMMAND sh -c "command -v doxygen >/dev/null || { echo 'skipped: there is no doxygen'; exit 77; }; script/reference"
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.reference PROPERTIES LABELS house SKIP_RETURN_CODE 77)
+
+# The manual's site shows the same code as GitHub, and its search works in Chromium.
+find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
+if(QUORATE_SYSTEM_PYTHON)
+  add_test(NAME house.manual COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -rs -p no:cacheprovider --tb=short test_manual.py
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  # 5 is pytest's status where a whole file is skipped.
+  set_tests_properties(house.manual PROPERTIES TIMEOUT 600 LABELS house SKIP_RETURN_CODE 5
+                       SKIP_REGULAR_EXPRESSION "No module named pytest")
+endif()
