@@ -1,5 +1,5 @@
-# Builds one library per module. docs/internals/architecture.md lists the allowed dependencies between modules, and
-# tests/house/check_layers.py enforces them.
+# Builds one library per module. docs/internals/architecture.md describes the modules, and
+# tests/house/check_layers.py enforces their dependencies.
 quorate_schema(quorate_schemas log.capnp wire.capnp)
 
 quorate_module(base)
