@@ -30,7 +30,8 @@ function search(entries, fields, optional, required) {
   for (const [field, boost] of Object.entries(fields)) builder.field(field, {boost});
   entries.forEach((entry, id) => builder.add({...entry, id}, {boost: entry.weight}));
   const matches = builder.build().query(query => {
-    for (const term of optional) query.term(term, {boost: /^\d+$/.test(term) ? 2 : 1});  // "77" says more than "code"
+    // A number, such as an exit status, is more specific than the words around it.
+    for (const term of optional) query.term(term, {boost: /^\d+$/.test(term) ? 2 : 1});
     query.term(required, {presence: lunr.Query.presence.REQUIRED});
   });
   return matches.map(match => entries[match.ref]);
