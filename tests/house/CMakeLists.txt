@@ -34,6 +34,6 @@ if(QUORATE_SYSTEM_PYTHON)
   add_test(NAME house.manual COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -rs -p no:cacheprovider --tb=short test_manual.py
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   # 5 is pytest's status where a whole file is skipped.
-  set_tests_properties(house.manual PROPERTIES TIMEOUT 600 LABELS house SKIP_RETURN_CODE 5
+  set_tests_properties(house.manual PROPERTIES TIMEOUT 600 PROCESSORS 3 LABELS house SKIP_RETURN_CODE 5
                        SKIP_REGULAR_EXPRESSION "No module named pytest")
 endif()

@@ -9,7 +9,7 @@ namespace quorate::testing {
 namespace {
 
 /// The percentage of time during which a leader held a lease, as measured with real processes
-/// (docs/decisions/030-test-kit.md).
+/// (tests/kit/README.md).
 struct MeasuredLease {
     PlantOptions options;
     std::uint32_t lose_one_in;
