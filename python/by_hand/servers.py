@@ -82,4 +82,7 @@ def typed_properties_of(*given: Any, **named: Any) -> dict[str, Any]:
         _check_type(server, Node, "server")
         return _properties.parse(server.data()) or {}
 
-    return _call_overload((of_node, _properties.resolved), given, named)
+    def of_path(registry: Registry, path: str) -> dict[str, Any]:
+        return _properties.Reader(registry, path).copy()
+
+    return _call_overload((of_node, of_path), given, named)

@@ -44,7 +44,7 @@ class _WatchedEvent(NamedTuple):
     path: str
 
 
-def _event(path: str, existed: object, exists: object, change: str = "CHANGED") -> _WatchedEvent:
+def _event(path: str, existed: bool, exists: object, change: str = "CHANGED") -> _WatchedEvent:
     return _WatchedEvent("DELETED" if not exists else change if existed else "CREATED", "CONNECTED", trimmed(path))
 
 
@@ -75,8 +75,30 @@ def _is_closed_presence(kept: object) -> bool:
     return isinstance(kept, quorate.Presence) and _native.has_ended(kept)
 
 
-def _names(node: quorate.Node) -> list[str]:
-    return [child.name() for child in node.children()]
+def _has_node(registry: quorate.Registry, path: str) -> bool:
+    return _native.changed_at(registry, path) is not None
+
+
+def _no_node(path: str) -> quorate.Error:
+    return _error("no_node", f"{path}: there is no such node")
+
+
+class _ChildNames:
+    """Lists a node's children. While they are unchanged, it returns the same tuple without listing them again."""
+
+    def __init__(self, registry: quorate.Registry) -> None:
+        self._registry = registry
+        self._known: tuple[object, tuple[str, ...] | None] = None, None
+
+    def of(self, path: str) -> tuple[str, ...] | None:
+        """Returns the sorted names, or None if there is no node at `path`."""
+        if (stamp := _native.children_stamp(self._registry, path)) is None:
+            return None
+        # The names may be newer than the stamp. That is harmless, because such a stamp never recurs.
+        if (known := self._known)[0] != (path, stamp):
+            names = _native.child_names(self._registry, path)
+            known = self._known = (path, stamp), None if names is None else tuple(names)
+        return known[1]
 
 
 class Client:
@@ -153,7 +175,7 @@ class Client:
     def ensure_path(self, path: str) -> str | bool:
         """Creates the node and its missing parents, and returns its path. Returns True if the node exists."""
         try:
-            return bool(self._find(path)) or self.create(path, makepath=True)
+            return bool(self.exists(path)) or self.create(path, makepath=True)
         except quorate.Error as error:
             if error.code != "node_exists":
                 raise
@@ -192,20 +214,31 @@ class Client:
 
     def exists(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> Stat | None:
         """Returns the node's metadata, or None. `watch` is called once, when the node is created, set or removed."""
-        return self._watch_once(path, _stat, _stat(self._find(path)), watch)
+        self._sync_to_read(path)
+        stat = self._stat(path)
+        if watch is not None:
+            self._watch_once(path, partial(self._stat, path), stat, watch)
+        return stat
 
     def get(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> tuple[bytes, Stat]:
         """Returns the node's data and metadata. `watch` is called once, when the node is set or removed."""
-        node = self._existing(path)
-        stat = self._watch_once(path, _stat, _stat(node), watch)
-        assert stat
+        self._sync_to_read(path)
+        node = self.registry.find(path)
+        if not (stat := _stat(node)):
+            raise _no_node(path)
+        if watch is not None:
+            self._watch_once(path, partial(self._stat, path), stat, watch)
         return node.data(), stat
 
     def get_children(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> list[str]:
         """Returns the children's sorted names. `watch` is called once, when they change or the node is removed."""
-        names = _names(self._existing(path))
-        self._watch_once(path, lambda node: (bool(node), *_names(node)), (True, *names), watch, "CHILD")
-        return names
+        self._sync_to_read(path)
+        read = partial(_ChildNames(self.registry).of, trimmed(path))
+        if (names := read()) is None:
+            raise _no_node(path)
+        if watch is not None:
+            self._watch_once(path, read, names, watch, "CHILD")
+        return list(names)
 
     # ---- watches ----
 
@@ -252,9 +285,14 @@ class Client:
         `state` and `path`, or None in the first call.
         """
 
+        last: tuple[bytes | None, Stat | None] = None, None
+
         def read() -> tuple[bytes | None, Stat | None]:
-            node = self.registry.find(path)
-            return node.data() if node else None, _stat(node)
+            nonlocal last
+            if self._stat(path) != last[1]:  # a change to a child must not copy the data
+                node = self.registry.find(path)
+                last = node.data() if node else None, _stat(node)
+            return last
 
         if func is None:
             return partial(self.DataWatch, path)
@@ -281,8 +319,10 @@ class Client:
     def ChildrenWatch(self, path: str, func: Callable[..., object] | None = None) -> Any:
         """Calls func(names) now and after each change, until it returns False. Without `func`, it is a decorator."""
 
-        def read() -> list[str]:
-            return _names(self.registry.find(path))
+        children = _ChildNames(self.registry)
+
+        def read() -> tuple[str, ...]:
+            return children.of(trimmed(path)) or ()
 
         if func is None:
             return partial(self.ChildrenWatch, path)
@@ -341,21 +381,22 @@ class Client:
 
     def resolve(self, path: str) -> str:
         """Follows the symbolic links in `path`, and returns the path of the node. Raises no_node if there is none."""
-        self.registry.find(path)  # raises bad_argument for an invalid path
-        self._sync()
+        self._sync_to_read(path)
         if not (target := quorate.resolve(self.registry, path)):
-            raise _error("no_node", f"{path}: there is no such node")
+            raise _no_node(path)
         return target
 
     def walk(self, path: str = "/") -> Iterator[str]:
         """Yields `path` and the paths of all its descendants, parents first."""
 
-        def below(path: str, node: quorate.Node) -> Iterator[str]:
+        def below(path: str) -> Iterator[str]:
             yield path
-            for child in node.children():
-                yield from below(f"{path.rstrip('/')}/{child.name()}", child)
+            for name in _native.child_names(self.registry, path) or ():
+                yield from below(f"{path.rstrip('/')}/{name}")
 
-        return below(trimmed(path), self._existing(path))
+        if not self.exists(path):
+            raise _no_node(path)
+        return below(trimmed(path))
 
     # ---- implementation ----
 
@@ -391,19 +432,19 @@ class Client:
     def _sync(self) -> None:
         self._change(self.group.sync, is_idempotent=True)
 
-    def _find(self, path: str) -> quorate.Node:
-        self.registry.find(path)  # rejects an invalid path without waiting for the group
+    def _sync_to_read(self, path: str) -> None:
+        """Waits until the local registry is current. Rejects an invalid `path` without waiting for the group."""
+        if not _has_node(self.registry, trimmed(path)):
+            self.registry.find(path)  # raises bad_argument
         self._sync()
-        return self.registry.find(path)
 
-    def _existing(self, path: str) -> quorate.Node:
-        if not (node := self._find(path)):
-            raise _error("no_node", f"{path}: there is no such node")
-        return node
+    def _stat(self, path: str) -> Stat | None:
+        fields = _native.stat(self.registry, trimmed(path))
+        return Stat(*fields) if fields else None
 
-    def _watch_once(self, path: str, read: Callable[[quorate.Node], _T], value: _T,
-                    function: Callable[[quorate.Node], object] | None, change: str = "CHANGED") -> _T:
-        """Calls `function`, if any, when read(node) first differs from `value`. Returns `value`.
+    def _watch_once(self, path: str, read: Callable[[], _T | None], value: _T | None,
+                    function: Callable[[quorate.Node], object], change: str = "CHANGED") -> None:
+        """Calls `function` when read() first differs from `value`. None stands for a missing node.
 
         As in kazoo, a function that already waits for the same change is not added again.
         """
@@ -412,22 +453,19 @@ class Client:
             subscription.close()
             self._one_time_watches.pop(key, None)
             node = self.registry.find(path)
-            vars(node).update(_event(path, value, node, change)._asdict())
-            assert function is not None
+            vars(node).update(_event(path, value is not None, node, change)._asdict())
             function(node)
             return False
 
-        if function is not None:
-            _check_callback(function)
-            key = trimmed(path), value, _identity(function)
-            subscription = _Subscription(self, path, lambda: read(self.registry.find(path)), value, notify)
-            if self._one_time_watches.setdefault(key, subscription) is subscription:
-                subscription.start()
-        return value
+        _check_callback(function)
+        key = trimmed(path), value, _identity(function)
+        subscription = _Subscription(self, path, read, value, notify)
+        if self._one_time_watches.setdefault(key, subscription) is subscription:
+            subscription.start()
 
     def _subscribe(self, path: str, read: Callable[[], _T], function: _F, notify: Callable[[_T], object]) -> _F:
         _check_callback(function)
-        self._find(path)
+        self._sync_to_read(path)
         value = read()
         if notify(value) is not False:
             _Subscription(self, path, read, value, notify).start()
@@ -452,18 +490,20 @@ class _Subscription(Generic[_T]):
     """Calls notify(value) whenever the result of read() changes, until `notify` returns False.
 
     It runs as a job of the Dispatcher, not as a handler, so that `notify` may wait and sees its own changes.
+    read() also runs after changes that do not affect its result, and should then return the same object cheaply.
+    uses_links() returns whether that result may depend on other nodes at the moment.
     """
 
     def __init__(self, client: Client, path: str, read: Callable[[], _T], value: _T,
-                 notify: Callable[[_T], object], follows_links: bool = False) -> None:
-        self._follows_links = follows_links
-        self._client, self._path, self._read, self._value, self._notify = client, path, read, value, notify
+                 notify: Callable[[_T], object], uses_links: Callable[[], bool] = lambda: False) -> None:
+        self._client, self._path, self._read, self._value, self._notify = client, trimmed(path), read, value, notify
+        self._uses_links = uses_links
         self._views: dict[str, quorate.View] = {}
         self._is_due = self._is_closed = False
 
     def start(self) -> None:
         self._client._kept.add(self)
-        self._views["node"] = self._client.registry.watch(self._path, self._schedule)
+        self._views["node"] = _native.notify_of_changes(self._client.registry, self._path, False, self._schedule)
         if self._is_closed:  # another thread has already run the last callback
             self.close()
 
@@ -474,7 +514,7 @@ class _Subscription(Generic[_T]):
             while True:
                 self._views.popitem()[1].close()
 
-    def _schedule(self, _: object) -> None:
+    def _schedule(self) -> None:
         if not self._is_due:
             self._is_due = True
             self._client._dispatcher.jobs.append(self._check)
@@ -483,22 +523,19 @@ class _Subscription(Generic[_T]):
         self._is_due = False
         if self._is_closed:
             return
-        if self._follows_links:
-            self._follow_links()
-        if (value := self._read()) != self._value:
-            self._value = value
-            if self._notify(value) is False:
-                self.close()
+        self._follow_links()
+        former, value = self._value, self._read()
+        self._value = value
+        if value is not former and value != former and self._notify(value) is False:
+            self.close()
 
     def _follow_links(self) -> None:
         """Watches the whole registry while the value may depend on other nodes, because views do not follow links."""
-        registry = self._client.registry
-        node = registry.find(self._path)
-        if node and _properties.LINK.encode() not in node.data():
+        if not self._uses_links():
             if view := self._views.pop("tree", None):
                 view.close()
         elif "tree" not in self._views:
-            self._views["tree"] = registry.watch_tree("/", self._schedule)
+            self._views["tree"] = _native.notify_of_changes(self._client.registry, "/", True, self._schedule)
 
 
 _LiveT = TypeVar("_LiveT", bound="_Live")
@@ -510,7 +547,7 @@ class _Live:
     def __init__(self, client: Client, path: str) -> None:
         self._client, self.path = client, path
         # The local copy advances in dispatch(), and only a watched change triggers a dispatch at once.
-        view = client.registry.watch(client.resolve(path), lambda _: None)
+        view = _native.notify_of_changes(client.registry, client.resolve(path), False, lambda: None)
         client._kept.add(view)
         weakref.finalize(self, client._unused.append, view)
         with contextlib.suppress(IndexError):
@@ -521,33 +558,49 @@ class _Live:
         """Returns a value that changes whenever this object's content does."""
         raise NotImplementedError
 
+    def _uses_links(self) -> bool:
+        return not _has_node(self._client.registry, trimmed(self.path))
+
     def __call__(self: _LiveT, function: Callable[[_LiveT], object]) -> _LiveT:
         """Calls function(self) now and after each change, until it returns False. Returns this object."""
         _check_callback(function)
         state = self._state()
         if function(self) is not False:
-            _Subscription(self._client, self.path, self._state, state, lambda _: function(self), True).start()
+            _Subscription(self._client, self.path, self._state, state, lambda _: function(self),
+                          self._uses_links).start()
         return self
 
 
 class Children(_Live, Collection[str]):
     """The live, sorted names of a node's children (see Client.children()). It can decorate a callback."""
 
-    def _state(self) -> list[str]:
-        target = quorate.resolve(self._client.registry, self.path)
-        return _names(self._client.registry.find(target)) if target else []
+    def __init__(self, client: Client, path: str) -> None:
+        super().__init__(client, path)
+        self._names = _ChildNames(client.registry)
+
+    def _target(self) -> str:
+        return quorate.resolve(self._client.registry, self.path)
+
+    def _state(self) -> tuple[str, ...]:
+        return self._names.of(self._target()) or ()
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._state())
 
     def __len__(self) -> int:
-        return len(self._state())
+        return _native.child_count(self._client.registry, self._target()) or 0
 
     def __contains__(self, name: object) -> bool:
-        return name in self._state()
+        target = self._target()
+        if not (target and isinstance(name, str) and name and "/" not in name):
+            return False
+        try:
+            return _has_node(self._client.registry, f"{target.rstrip('/')}/{name}")
+        except UnicodeEncodeError:  # a lone surrogate
+            return False
 
     def __repr__(self) -> str:
-        names = "" if self._client._dispatcher.has_ended() else f": {self._state()}"
+        names = "" if self._client._dispatcher.has_ended() else f": {list(self._state())}"
         return f"<quorate.Children of {self.path}{names}>"
 
 
@@ -557,21 +610,28 @@ class Properties(_Live, MutableMapping[str, Any]):
     Each change is atomic, and blocks until it is committed. Modifying a nested list or dict changes only a copy.
     """
 
+    def __init__(self, client: Client, path: str) -> None:
+        super().__init__(client, path)
+        self._reader = _properties.Reader(client.registry, path)
+
     def copy(self) -> dict[str, Any]:
         """Returns the properties as they are now."""
-        return _properties.resolved(self._client.registry, self.path)
+        return self._reader.copy()
+
+    def _uses_links(self) -> bool:
+        return super()._uses_links() or self._reader.has_links()
 
     def _state(self) -> str:
-        return _properties.to_json(self.copy())  # unlike ==, JSON text distinguishes 1 from true
+        return self._reader.json()  # unlike ==, JSON text distinguishes 1 from true
 
     def __getitem__(self, name: str) -> Any:
-        return self.copy()[name]
+        return self._reader.get(name)
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self.copy())
+        return iter(self._reader.shared())
 
     def __len__(self) -> int:
-        return len(self.copy())
+        return len(self._reader.shared())
 
     # The inherited versions read once for each name, and would fail if a name disappeared in between.
     def items(self) -> Any:

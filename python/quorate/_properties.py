@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import marshal
 import math
 import os
 import posixpath
@@ -11,9 +12,13 @@ from typing import Any
 
 import quorate
 
+from . import _native
+
 LINK = " =>"  # the suffix of a property that names another node's property
 _NODE_LINK = " ->"  # the suffix of a property that is a symbolic link to another node
 _MOST_LINKS = 32  # a longer chain counts as a cycle
+_MAX_LINKED_NODES = 256  # how many targets of property links a Reader keeps parsed
+_MUTABLE = frozenset((dict, list))
 
 
 def _finite(text: str) -> float:
@@ -59,33 +64,109 @@ def encode(properties: Mapping[str, object], errors: str = "replace") -> bytes:
     return to_json(dict(properties)).encode(errors=errors)
 
 
-def own(registry: quorate.Registry, path: str) -> dict[str, Any]:
-    """Returns the properties that the node at `path` stores. An empty `path` is a link that resolves to no node."""
-    return (parse(registry.find(path).data()) if path else None) or {}
+def _detached(value: Any) -> Any:
+    """Returns a deep copy of a JSON value, many times faster than copy.deepcopy(). Version 2 shares no parts."""
+    return marshal.loads(marshal.dumps(value, 2))
 
 
-def resolved(registry: quorate.Registry, path: str) -> dict[str, Any]:
-    """Returns the properties of the node that `path` resolves to, with property links replaced by their values."""
-    path = quorate.resolve(registry, path)
-    properties = own(registry, path)
-    for link in [name for name in properties if name.endswith(LINK)]:
-        name = link.removesuffix(LINK)
-        try:
-            properties[name] = _follow(registry, path, name)
-            del properties[link]
-        except KeyError:
-            pass  # a dangling or circular link is returned unchanged
-    return properties
+class _Stored:
+    """The properties that a node stores at one moment. An empty `path` is a link that resolves to no node."""
+
+    def __init__(self, registry: quorate.Registry, path: str) -> None:
+        node = registry.find(path) if path else None
+        self.path = path
+        self.changed_at = node.changed_at() if node else None
+        self.values: dict[str, Any] = (parse(node.data()) if node else None) or {}
+        self.linked_names = [name.removesuffix(LINK) for name in self.values if name.endswith(LINK)]
+
+    def merged(self, linked: dict[str, Any]) -> dict[str, Any]:
+        """Returns the values, with those of `linked` in place of their links. The caller must not modify them."""
+        if not linked:
+            return self.values
+        return {name: value for name, value in self.values.items()
+                if not (name.endswith(LINK) and name.removesuffix(LINK) in linked)} | linked
 
 
-def _follow(registry: quorate.Registry, path: str, name: str) -> object:
-    for _ in range(_MOST_LINKS):
-        properties = own(registry, path)
-        if name in properties:
-            return properties[name]
-        target, name = [*(str(properties[name + LINK]).split() or [""]), name][:2]  # the link is PATH or PATH NAME
-        path = quorate.resolve(registry, posixpath.join(path, target))
-    raise KeyError(name)
+class Reader:
+    """Reads the current properties of the node that a path resolves to, with property links replaced by their values.
+
+    A dangling or circular link is returned unchanged. A node's data is parsed again only after it has changed. Any
+    thread may make any call, because a _Stored is never modified, and is checked against the registry before each use.
+    """
+
+    def __init__(self, registry: quorate.Registry, path: str) -> None:
+        self._registry, self._path = registry, os.fsdecode(path)
+        self._own = _Stored(registry, "")
+        self._targets: dict[str, _Stored] = {}
+        self._json = self._own, "{}", "{}"  # a node, the JSON of its linked values, and the JSON of both together
+
+    def copy(self) -> dict[str, Any]:
+        copied: dict[str, Any] = _detached(self.shared())
+        return copied
+
+    def shared(self) -> dict[str, Any]:
+        """Like copy(), but the caller must not modify the result."""
+        own = self._current()
+        return own.merged(self._linked_values(own))
+
+    def get(self, name: str) -> Any:
+        """Returns copy()[name]."""
+        # dict() calls this for each name, so the usual case avoids the call of _current().
+        own = self._own
+        if own.path != self._path or _native.changed_at(self._registry, own.path) != own.changed_at:
+            own = self._current()
+        value = own.values[name] if not own.linked_names else self._get_with_links(own, name)
+        return _detached(value) if type(value) in _MUTABLE else value
+
+    def json(self) -> str:
+        """Returns to_json(copy())."""
+        own = self._current()
+        linked = self._linked_values(own)
+        key, known = (own, to_json(linked)), self._json
+        if known[:2] != key:
+            known = self._json = *key, to_json(own.merged(linked))
+        return known[2]
+
+    def has_links(self) -> bool:
+        return bool(self._current().linked_names)
+
+    def _current(self) -> _Stored:
+        own, path = self._own, self._path
+        if (changed_at := _native.changed_at(self._registry, path)) is None:
+            path = quorate.resolve(self._registry, path)
+            changed_at = _native.changed_at(self._registry, path)
+        if own.changed_at != changed_at or own.path != path:
+            own = self._own = _Stored(self._registry, path)
+        return own
+
+    def _target(self, path: str) -> _Stored:
+        target = self._targets.get(path)
+        if not target or target.changed_at != _native.changed_at(self._registry, path):
+            if len(self._targets) >= _MAX_LINKED_NODES:
+                self._targets.clear()
+            target = self._targets[path] = _Stored(self._registry, path)
+        return target
+
+    def _get_with_links(self, own: _Stored, name: str) -> object:
+        if isinstance(name, str) and (found := self._follow(own, name)):
+            is_replaced = name.endswith(LINK) and name in own.values and self._follow(own, name.removesuffix(LINK))
+            if not is_replaced:
+                return found[0]
+        raise KeyError(name)
+
+    def _linked_values(self, own: _Stored) -> dict[str, Any]:
+        return {name: found[0] for name in own.linked_names if (found := self._follow(own, name))}
+
+    def _follow(self, node: _Stored, name: str) -> tuple[object] | None:
+        """Returns the property's value in a tuple, or None if it is missing, or its link is dangling or circular."""
+        for _ in range(_MOST_LINKS):
+            if name in node.values:
+                return (node.values[name],)
+            if name + LINK not in node.values:
+                break
+            path, name = [*(str(node.values[name + LINK]).split() or [""]), name][:2]  # the link is PATH or PATH NAME
+            node = self._target(quorate.resolve(self._registry, posixpath.join(node.path, path)))
+        return None
 
 
 def path_to_create(registry: quorate.Registry, path: str) -> str:
@@ -93,9 +174,9 @@ def path_to_create(registry: quorate.Registry, path: str) -> str:
     target = path
     for _ in range(_MOST_LINKS + 1 if path.startswith("/") else 0):
         parent, names = "/", target.split("/")[1:]
-        while names and registry.find(parent).child(names[0]):
+        while names and names[0] and _native.changed_at(registry, posixpath.join(parent, names[0])) is not None:
             parent = posixpath.join(parent, names.pop(0))
-        if not names or not (link := own(registry, parent).get(names[0] + _NODE_LINK)):
+        if not names or not (link := _Stored(registry, parent).values.get(names[0] + _NODE_LINK)):
             return target
         target = posixpath.normpath(posixpath.join(parent, str(link), *names[1:]))
     return path

@@ -71,12 +71,15 @@ class Directory:
         return [facts.adverts[name] for facts in self.programs.values() if name in facts.adverts]
 
     def find(self, name: str) -> str | None:
-        advert = max(self.living(name), default=None) or self._live_orphans().get(name)
-        return advert[1] if advert else None
+        if advert := max(self.living(name), default=None):
+            return advert[1]
+        orphan = self._orphans.get(name)
+        return orphan[1] if orphan and orphan[0] > time.monotonic() else None
 
-    def find_all(self) -> list[tuple[str, str]]:
+    def find_all(self, prefix: str = "") -> list[tuple[str, str]]:
         names = set(self._live_orphans()).union(*(facts.adverts for facts in self.programs.values()))
-        return [(name, address) for name in sorted(names) if (address := self.find(name))]
+        wanted = sorted(name for name in names if name.startswith(prefix))
+        return [(name, address) for name in wanted if (address := self.find(name))]
 
     def advertiser(self, address: str) -> str | None:
         """Returns the member id of a running program that advertises `address`, preferring this one; else None."""

@@ -66,4 +66,6 @@ def discover_all(wait_for_s: float | None = 60) -> list[tuple[str, str]]:
 def discover_group(group: str, separator: str = "/", exclude: Iterable[str] | None = None) -> list[tuple[str, str]]:
     """Returns the adverts whose names start with `group` + `separator`, except the name or names in `exclude`."""
     unwanted = {exclude} if isinstance(exclude, str) else set(exclude or ())
-    return [each for each in discover_all(0) if each[0].startswith(f"{group}{separator}") and each[0] not in unwanted]
+    with program() as me:
+        me.directory.settle()
+        return [_Pair(each) for each in me.directory.find_all(f"{group}{separator}") if each[0] not in unwanted]

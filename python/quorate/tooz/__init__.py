@@ -129,7 +129,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
     def get_members(self, group_id: Id) -> Result:
         groups = self._groups()
-        return groups.session.submit(lambda deadline: set(groups.members(deadline, group_id)))
+        return groups.session.submit(lambda deadline: set(groups.member_ids(deadline, group_id)))
 
     def get_member_capabilities(self, group_id: Id, member_id: Id) -> Result:
         groups = self._groups()

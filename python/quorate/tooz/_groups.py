@@ -3,7 +3,7 @@
 from tooz import coordination  # type: ignore[import]
 
 import quorate
-from quorate import ErrorCode
+from quorate import ErrorCode, _native
 
 from ._session import DISMISSED, UNKNOWN, Session, to_id, to_name
 
@@ -73,7 +73,7 @@ class Groups:
 
     def all(self, deadline: float) -> list[bytes]:
         self._catch_up(deadline)
-        return [to_id(group.name()) for group in self._registry.find(GROUPS).children()]
+        return self._ids_below(GROUPS)
 
     def create(self, deadline: float, group_id: Id) -> None:
         self._catch_up(deadline)
@@ -96,9 +96,13 @@ class Groups:
         self._used.discard(_path(group_id))
 
     def destroy(self, deadline: float, group_id: Id) -> None:
-        for member_id in self.members(deadline, group_id):
+        for member_id in self.member_ids(deadline, group_id):
             self.session.dismiss(deadline, _path(group_id, member_id))
         self.delete(deadline, group_id)
+
+    def member_ids(self, deadline: float, group_id: Id) -> list[bytes]:
+        self._group(deadline, group_id)
+        return self._ids_below(_path(group_id))
 
     def members(self, deadline: float, group_id: Id) -> dict[bytes, bytes]:
         """Returns the serialized capabilities of the group's members, keyed by member id."""
@@ -142,6 +146,9 @@ class Groups:
             # membership; member() raises MemberNotJoined if there is none.
             self.member(deadline, group_id, self._member_id)
             self.session.dismiss(deadline, _path(group_id, self._member_id))
+
+    def _ids_below(self, path: str) -> list[bytes]:
+        return [to_id(name) for name in _native.child_names(self._registry, path) or ()]
 
     def _own(self, group_id: Id) -> _Membership | None:
         membership = self._memberships.get(to_name(group_id))

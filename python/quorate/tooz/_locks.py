@@ -9,7 +9,7 @@ from collections.abc import Callable
 from tooz import coordination, locking  # type: ignore[import]
 
 import quorate
-from quorate import _green
+from quorate import _green, _native
 
 from ._host import Mark
 from ._session import DISMISSED, Session, to_name
@@ -164,7 +164,7 @@ def end_turn(turn: Turn) -> None:
     # Remove the lock's empty node, because programs often use a new lock name for every item that they process. The
     # removal fails harmlessly if a new contender has queued.
     with contextlib.suppress(quorate.Error):
-        if not session.problem() and not session.registry.find(path).children():
+        if not session.problem() and not _native.child_count(session.registry, path):
             session.registry.remove(path, done=lambda _: None)
 
 

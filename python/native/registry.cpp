@@ -1,0 +1,72 @@
+#include "python/native/registry.h"
+
+#include "python/native/containers.h"
+#include "python/native/functions.h"
+
+namespace quorate::python {
+
+namespace {
+
+/// Returns Describe(node) for the node at `path`, or None if there is none.
+template <auto Describe>
+py::object read_node(py::handle registry, py::handle path) {
+    const auto wanted = read_as<std::string>(path, "path");
+    const Turn turn(Turn::needed, {registry});
+    const Node node = object_of<Registry>(registry, "registry")->find(wanted);
+    return node ? Describe(node) : py::none();
+}
+
+py::object changed_at_of(const Node& node) {
+    return to_python(node.changed_at());
+}
+
+/// Returns the fields of quorate.Stat, in their order.
+py::object stat_fields_of(const Node& node) {
+    return py::make_tuple(node.version(), node.created_ms(), node.changed_ms(), node.created_at(),
+                          node.changed_at(), node.ephemeral());
+}
+
+py::object child_count_of(const Node& node) {
+    return to_python(node.children().size());
+}
+
+/// Returns a value that never recurs once a child has been created or removed.
+py::object children_stamp_of(const Node& node) {
+    return py::make_tuple(node.children_changed_at(), node.children_version());
+}
+
+py::object child_names_of(const Node& node) {
+    py::list names;
+    for (const Node& child : node.children()) names.append(to_python(child.name()));
+    return names;
+}
+
+/// Like Registry::watch() or watch_tree(), but calls `handler` without a Change.
+py::object notify_of_changes(py::handle registry, py::handle path, py::handle whole_tree,
+                             py::handle handler) {
+    static constinit Class type("View");
+    const Turn turn(Turn::needed, {registry});
+    auto watched = read_as<std::string>(path, "path");
+    const auto watch =
+        read_as<bool>(whole_tree, "whole_tree") ? &Registry::watch_tree : &Registry::watch;
+    refuse_none(handler, "handler");
+    auto notify = [function = read_as<std::function<void()>>(handler, "handler")](const Change&) {
+        function();
+    };
+    const auto source = object_of<Registry>(registry, "registry");
+    View view = std::invoke(watch, *source, std::move(watched), std::move(notify));
+    return type.adopt(std::make_shared<View>(std::move(view)), false);
+}
+
+}  // namespace
+
+void add_registry(py::module_& module) {
+    define<read_node<changed_at_of>>(module, "changed_at");
+    define<read_node<stat_fields_of>>(module, "stat");
+    define<read_node<child_count_of>>(module, "child_count");
+    define<read_node<children_stamp_of>>(module, "children_stamp");
+    define<read_node<child_names_of>>(module, "child_names");
+    define<notify_of_changes>(module, "notify_of_changes");
+}
+
+}  // namespace quorate::python
