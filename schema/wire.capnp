@@ -567,7 +567,16 @@ struct Inspect {
   continueAlone @10 :Bool;      # for `status`: call Group::continue_alone()
   # For `registry`: if nonzero, the read must be linearizable, and may wait this long for the leader.
   syncWithinMs @11 :UInt32;
+  # 0.4.0 ignores the next three fields, which are for `registry`.
+  maxDataBytes @12 :UInt32 = 0xffffffff;  # how much of each node's data to send for `path`
+  further @13 :List(Subtree);   # the subtrees to read after `path`, as far as the page has room
+  continues @14 :Bool;          # a later request of this view will name more subtrees
 
+  struct Subtree {
+    path @0 :Text;
+    levels @1 :UInt32;
+    maxDataBytes @2 :UInt32;
+  }
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }
 
@@ -670,10 +679,11 @@ struct MachineStatus {
 # parent.
 struct RegistryPage {
   nodes @0 :List(RegistryNode);
-  more @1 :Bool;
+  more @1 :Bool;                # the subtree of the last node continues on the next page
   # Change number (like ZooKeeper's zxid) of the last change anywhere in the registry.
   changedAt @2 :UInt64;
   synced @3 :Bool;              # the read is linearizable; never set by 0.4.0
+  finished @4 :UInt32;          # how many of the requested subtrees are complete; 0 from 0.4.0
 }
 
 struct RegistryNode {
@@ -689,6 +699,7 @@ struct RegistryNode {
   withheld @9 :Bool;            # `data` is omitted because the node's ACL restricts reading
   # Change number of the last creation or removal of a child; initially createdAt.
   childrenAt @10 :UInt64;
+  omittedBytes @11 :UInt32;     # the size of the data beyond the request's maxDataBytes
 }
 
 struct ChangeDone {

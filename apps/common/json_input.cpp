@@ -1,7 +1,6 @@
 #include "apps/common/json_input.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "apps/common/encoding.h"
@@ -26,25 +25,18 @@ std::string type_with_article(const Json& value) {
     return std::string(value.is_structured() ? "an " : "a ") + value.type_name();
 }
 
-/// Finds the first syntax error or duplicate key. Json::parse() alone would accept a duplicate key
-/// and keep its last value.
-class JsonChecker final : public Json::json_sax_t {
+/// Builds a value, and stops at the first syntax error or duplicate key. Json::parse() would accept
+/// a duplicate key and keep its last value.
+class StrictJsonBuilder final : public Json::json_sax_t {
 public:
-    explicit JsonChecker(std::string_view text) : text_(text) {}
+    explicit StrictJsonBuilder(std::string_view text) : text_(text) {}
     const std::string& problem() const { return problem_; }
+    Json take() { return std::move(root_); }
 
-    bool start_object(std::size_t) override {
-        keys_.emplace_back();
-        return true;
-    }
     bool key(std::string& name) override {
-        if (keys_.back().insert(name).second) return true;
+        if (open_.back()->emplace(name, nullptr).second) return true;
         problem_ = "duplicate key " + quoted_key(name) + ": keep one of them";
         return false;
-    }
-    bool end_object() override {
-        keys_.pop_back();
-        return true;
     }
     bool parse_error(std::size_t bytes_read, const std::string&,
                      const Json::exception& error) override {
@@ -52,17 +44,40 @@ public:
         return false;
     }
 
-    bool null() override { return true; }
-    bool boolean(bool) override { return true; }
-    bool number_integer(Json::number_integer_t) override { return true; }
-    bool number_unsigned(Json::number_unsigned_t) override { return true; }
-    bool number_float(Json::number_float_t, const std::string&) override { return true; }
-    bool string(std::string&) override { return true; }
-    bool binary(Json::binary_t&) override { return true; }
-    bool start_array(std::size_t) override { return true; }
-    bool end_array() override { return true; }
+    bool null() override { return add(nullptr); }
+    bool boolean(bool value) override { return add(value); }
+    bool number_integer(Json::number_integer_t value) override { return add(value); }
+    bool number_unsigned(Json::number_unsigned_t value) override { return add(value); }
+    bool number_float(Json::number_float_t value, const std::string&) override {
+        return add(value);
+    }
+    bool string(std::string& value) override { return add(value); }
+    bool binary(Json::binary_t&) override { return false; }  // JSON text has no such value
+    bool start_object(std::size_t) override { return open(Json::object()); }
+    bool start_array(std::size_t) override { return open(Json::array()); }
+    bool end_object() override { return close(); }
+    bool end_array() override { return close(); }
 
 private:
+    /// Returns the place of the next value: the root, a new element, or that of the last key.
+    Json& next_value() {
+        if (open_.empty()) return root_;
+        Json& parent = *open_.back();
+        return parent.is_array() ? parent.emplace_back() : parent.back();
+    }
+    bool add(Json value) {
+        next_value() = std::move(value);
+        return true;
+    }
+    bool open(Json empty) {
+        open_.push_back(&(next_value() = std::move(empty)));
+        return true;
+    }
+    bool close() {
+        open_.pop_back();
+        return true;
+    }
+
     std::string describe_error(std::size_t bytes_read, std::string_view reason) const {
         if (bytes_read == 0 || bytes_read > text_.size()) {
             return "the JSON is incomplete: it must be on one line, and must not be truncated";
@@ -84,26 +99,29 @@ private:
     }
 
     std::string_view text_;
-    std::vector<std::set<std::string>> keys_;  ///< the keys seen so far in each open object
+    Json root_;
+    std::vector<Json*> open_;  ///< the unfinished objects and arrays, outermost first
     std::string problem_;
 };
 
 }  // namespace
 
 Result<Json> parse_strict_json(std::string_view text) {
+    // nlohmann::json treats a NUL as the end of its input, and would ignore the rest.
+    const std::size_t nul = text.find('\0');
+    StrictJsonBuilder builder(text);
+    if (nul == text.npos && Json::sax_parse(text, &builder)) return builder.take();
+    // The parser rejects invalid UTF-8 too, but does not name the likely cause.
     if (!is_utf8(text)) {
         return invalid_json(
             "the text is not valid UTF-8 (it may be Latin-1): convert it to UTF-8, or write binary "
             R"(data as {"base64": "..."})");
     }
-    // nlohmann::json treats a NUL as the end of its input, and would ignore the rest.
-    if (const std::size_t at = text.find('\0'); at != text.npos) {
-        return invalid_json("NUL character at byte " + std::to_string(at + 1) +
+    if (nul != text.npos) {
+        return invalid_json("NUL character at byte " + std::to_string(nul + 1) +
                             R"(: write it as \u0000 in a string, or convert the text to UTF-8)");
     }
-    JsonChecker checker(text);
-    if (!Json::sax_parse(text, &checker)) return invalid_json(checker.problem());
-    return Json::parse(text, nullptr, false);
+    return invalid_json(builder.problem());
 }
 
 Result<> check_json_keys(const Json& value, const std::vector<std::string>& known) {

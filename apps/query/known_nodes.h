@@ -25,6 +25,8 @@ private:
     struct Known {
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
+
+        bool operator==(const Known&) const = default;
     };
     std::map<std::string, Known> nodes_;
     std::uint64_t changed_at_ = 0;

@@ -4,9 +4,10 @@
 #include <array>
 #include <cstdio>
 #include <iostream>
-#include <map>
 #include <optional>
 #include <set>
+#include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -51,7 +52,8 @@ Result<ImportedNode> parse_node(const std::string& line) {
     const auto json = parse_strict_json(line);
     if (!json) return json.error();
     if (!is_node_description(*json)) {
-        if (auto known = check_json_keys(*json, {"path", "data"}); !known) return known.error();
+        static const std::vector<std::string> keys{"path", "data"};
+        if (auto known = check_json_keys(*json, keys); !known) return known.error();
     } else if (json->at("ephemeral") != false) {
         return Error{
             ErrorCode::bad_argument,
@@ -71,7 +73,7 @@ Result<ImportedNode> parse_node(const std::string& line) {
 }
 
 /// Returns the path of the parent node. For the root, returns the root.
-std::string path_above(const std::string& path) {
+std::string_view path_above(std::string_view path) {
     return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
 }
 
@@ -84,13 +86,9 @@ public:
         if (auto read = read_all(); !read) {
             return Error{read.error().code, "nothing was imported: " + read.error().message};
         }
-        const auto there = find_there();
-        if (!there) return there.error();
-        for (const InspectedNode& node : *there) {
-            known_.emplace(node.path, node.withheld ? std::nullopt : std::optional(node.data));
-        }
-        for (const ImportedNode& node : nodes_) put(node);
-        if (options_.trim) trim(*there);
+        if (auto queued = queue_writes(); !queued) return queued;
+        if (auto queued = options_.trim ? queue_removals() : Result<>(Done{}); !queued)
+            return queued;
         // Changes are sent only after the entire input has been parsed.
         if (auto sent = changes_.send(); !sent) return sent;
         if (options_.json || options_.dry_run) return Done{};
@@ -101,6 +99,10 @@ public:
     }
 
 private:
+    /// Each known node's data once the queued changes are applied; nullopt if an ACL hides the
+    /// existing data, or if it was not read to its end.
+    using DataByPath = std::unordered_map<std::string_view, std::optional<std::string_view>>;
+
     Result<> read_all() {
         TextLines lines(std::cin, longest_node_line);
         for (std::size_t number = 1; !lines.at_end(); ++number) {
@@ -108,15 +110,15 @@ private:
             if (lines.bytes_read() > most_bytes_read) {
                 return Error{ErrorCode::bad_argument, "standard input is longer than 16 GiB"};
             }
-            const std::string where = "line " + std::to_string(number);
+            const auto where = [number] { return "line " + std::to_string(number); };
             if (!line)
-                return Error{line.error().code, where + ": the input " + line.error().message};
+                return Error{line.error().code, where() + ": the input " + line.error().message};
             if (line->find_first_not_of(" \t") == std::string::npos) continue;
             if (line->size() >= longest_node_line) {
-                return Error{ErrorCode::too_large, where + " is longer than 100 MiB"};
+                return Error{ErrorCode::too_large, where() + " is longer than 100 MiB"};
             }
             auto node = parse_node(*line);
-            if (!node) return Error{node.error().code, where + ": " + node.error().message};
+            if (!node) return Error{node.error().code, where() + ": " + node.error().message};
             nodes_.push_back(std::move(*node));
         }
         if (std::ferror(stdin) != 0) {
@@ -124,86 +126,68 @@ private:
         }
         return Done{};
     }
-    /// Fetches the existing nodes that the import may affect. For a short input without --trim,
-    /// queries each input path separately. Otherwise fetches the smallest subtree that contains all
-    /// input paths.
-    Result<std::vector<InspectedNode>> find_there() {
-        constexpr std::size_t few = 32;
-        std::vector<InspectedNode> there;
-        if (nodes_.size() > few || options_.trim) {
-            auto all = inspector_.registry(shared_path(), all_levels);
-            return all ? Result(std::move(all->nodes)) : all.error();
-        }
+    /// Queues a change for each input line that differs from the registry.
+    Result<> queue_writes() {
+        // Data that is longer than the input's differs from it, so the rest is not needed.
+        std::vector<SubtreeQuery> queries;
+        queries.reserve(nodes_.size());
         for (const auto& [path, data] : nodes_) {
-            auto one = inspector_.registry(path);
-            if (!one) return one.error();
-            there.insert(there.end(), one->nodes.begin(), one->nodes.end());
+            queries.push_back({path, 0, static_cast<std::uint32_t>(data ? data->size() : 0)});
         }
-        return there;
+        const auto existing = inspector_.subtrees(queries);
+        if (!existing) return existing.error();
+        DataByPath known(nodes_.size());
+        for (const InspectedNode& node : existing->nodes) {
+            std::optional<std::string_view>& data = known[node.path];
+            if (!node.withheld && node.omitted_bytes == 0) data = node.data;
+        }
+        for (const ImportedNode& node : nodes_) put(node, known);
+        return Done{};
     }
-    std::string shared_path() const {
-        std::string shared = nodes_.empty() ? "/" : nodes_.front().path;
-        for (const auto& [path, data] : nodes_) {
-            while (shared.size() > 1 && path != shared && !path.starts_with(shared + '/')) {
-                shared = path_above(shared);
-            }
-        }
-        return shared;
-    }
-    void put(const ImportedNode& node) {
-        const std::string& path = node.path;
-        const auto at = known_.find(path);
-        if (at != known_.end() && (!node.data || at->second == node.data)) return;
-        const std::string data = node.data.value_or("");
-        const bool is_new = at == known_.end();
-        if (is_new) {
-            changes_.create(path, data);
-        } else {
-            changes_.set(path, data);
-        }
+    void put(const ImportedNode& node, DataByPath& known) {
+        const auto [at, is_new] = known.try_emplace(node.path);
+        if (!is_new && (!node.data || at->second == *node.data)) return;
+        at->second = node.data ? std::string_view(*node.data) : std::string_view();
         ++changed_;
-        for (std::string way = path; is_new && way.size() > 1; way = path_above(way)) {
-            known_.emplace(way, "");
-        }
-        known_[path] = data;
+        if (!is_new) return changes_.set(node.path, *node.data);
+        changes_.create(node.path, node.data.value_or(""));
+        // The creation also makes the missing ancestors, without data.
+        std::string_view ancestor = path_above(node.path);
+        while (known.try_emplace(ancestor, "").second) ancestor = path_above(ancestor);
     }
     /// Queues the removal of each node that is below an imported node but is not in the input.
-    /// Keeps ephemeral nodes, and the ancestors of ephemeral and imported nodes. `nodes` must list
-    /// parents before children.
-    void trim(const std::vector<InspectedNode>& nodes) {
-        for (const auto& [path, data] : nodes_) {
-            named_.insert(path);
-            for (std::string way = path; way.size() > 1; way = path_above(way)) {
-                needed_.insert(way);
+    /// Keeps ephemeral nodes, and the ancestors of ephemeral and imported nodes.
+    Result<> queue_removals() {
+        std::set<std::string_view> named;
+        for (const ImportedNode& node : nodes_) named.insert(node.path);
+        std::set<std::string_view> needed = named;
+        std::vector<SubtreeQuery> queries;
+        for (const std::string_view path : named) {
+            bool is_topmost = true;
+            for (std::string_view ancestor = path; ancestor.size() > 1 && is_topmost;) {
+                ancestor = path_above(ancestor);
+                needed.insert(ancestor);
+                is_topmost = !named.contains(ancestor);
             }
+            if (is_topmost) queries.push_back({std::string(path), all_levels, 0});
         }
-        for (auto node = nodes.rbegin(); node != nodes.rend(); ++node) {
-            const std::string& path = node->path;
-            if (node->ephemeral || needed_.contains(path) || !is_below_named(path)) {
-                needed_.insert(path_above(path));
+        const auto existing = inspector_.subtrees(queries);
+        if (!existing) return existing.error();
+        // In reverse order, children come before their parents.
+        for (auto node = existing->nodes.rbegin(); node != existing->nodes.rend(); ++node) {
+            if (node->ephemeral || needed.contains(node->path)) {
+                needed.insert(path_above(node->path));
                 continue;
             }
-            changes_.remove(path);
+            changes_.remove(node->path);
             ++removed_;
         }
-    }
-    bool is_below_named(std::string path) const {
-        while (path.size() > 1) {
-            path = path_above(path);
-            if (named_.contains(path)) return true;
-        }
-        return false;
+        return Done{};
     }
 
     Inspector& inspector_;
     const InspectCommandOptions& options_;
     std::vector<ImportedNode> nodes_;  ///< the parsed input
-    /// Each known node's data once the changes queued by put() are applied; nullopt if an ACL hides
-    /// the existing data.
-    std::map<std::string, std::optional<std::string>> known_;
-    std::set<std::string> named_;  ///< the paths in the input
-    /// Paths that trim() must keep: input paths and kept nodes' ancestors
-    std::set<std::string> needed_;
     ManyChanges changes_;
     std::size_t changed_ = 0;
     std::size_t removed_ = 0;

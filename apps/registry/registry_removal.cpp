@@ -33,7 +33,7 @@ Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions
                                const std::string& path) {
     Result<> removed = Error{ErrorCode::no_node, path + ": there is no such node"};
     for (int attempts = 0; attempts < max_removal_attempts; ++attempts) {
-        const auto there = inspector.registry(path, all_levels);
+        const auto there = inspector.subtrees({{path, all_levels, 0}});
         if (!there) return there.error();
         // On a retry, a missing node means that another client finished the removal.
         if (there->nodes.empty()) return attempts == 0 ? removed : Result<>(Done{});

@@ -52,17 +52,22 @@ Json describe(const InspectedNode& node) {
             {"changed_ms", node.changed_ms}};
 }
 
+std::size_t data_size(const InspectedNode& node) {
+    return node.data.size() + node.omitted_bytes;
+}
+
 /// Returns the node at `tool.path`, followed by `levels` levels of descendants. Fails with no_node
-/// if the node does not exist.
-Result<std::vector<InspectedNode>> read(const Tool& tool, std::uint32_t levels) {
-    auto registry = tool.inspector.registry(tool.path, levels);
+/// if the node does not exist. `max_data_bytes` is that of SubtreeQuery.
+Result<std::vector<InspectedNode>> read(const Tool& tool, std::uint32_t levels,
+                                        std::optional<std::uint32_t> max_data_bytes = {}) {
+    auto registry = tool.inspector.subtrees({{tool.path, levels, max_data_bytes}});
     if (!registry) return registry.error();
     if (registry->nodes.empty()) return no_node(tool.path);
     return std::move(registry->nodes);
 }
 
 Result<> list(const Tool& tool) {
-    const auto nodes = read(tool, 1);
+    const auto nodes = read(tool, 1, 0);
     if (!nodes) return nodes.error();
     Json names = Json::array();
     for (std::size_t i = 1; i < nodes->size(); ++i) names.push_back(name_in((*nodes)[i].path));
@@ -88,7 +93,7 @@ Result<> get(const Tool& tool) {
 }
 
 Result<> stat(const Tool& tool) {
-    const auto nodes = read(tool, 0);
+    const auto nodes = tool.options.json ? read(tool, 0) : read(tool, 0, 0);
     if (!nodes) return nodes.error();
     const Json fields = describe(nodes->front());
     if (tool.options.json) {
@@ -99,7 +104,7 @@ Result<> stat(const Tool& tool) {
         const bool data = field == "data";
         std::cout << std::left << std::setw(12) << (data ? "bytes" : field)
                   << (value.is_null()     ? "withheld"
-                      : data              ? std::to_string(nodes->front().data.size())
+                      : data              ? std::to_string(data_size(nodes->front()))
                       : value.is_string() ? value.get<std::string>()
                                           : value.dump())
                   << '\n';
@@ -108,19 +113,22 @@ Result<> stat(const Tool& tool) {
 }
 
 Result<> tree(const Tool& tool) {
-    const auto nodes = read(tool, all_levels);
+    constexpr std::uint32_t max_shown = 60;
+    const auto nodes =
+        tool.options.json ? read(tool, all_levels) : read(tool, all_levels, max_shown);
     if (!nodes) return nodes.error();
     for (const InspectedNode& node : *nodes) {
         if (tool.options.json) {
             std::cout << json_line(describe(node));
             continue;
         }
-        // Show only the first line of the data, and at most 60 bytes of it.
-        std::string shown = node.data.substr(0, std::min(node.data.find('\n'), std::size_t{60}));
-        const bool cut = shown.size() < node.data.size();
+        // Show only the start of the data's first line.
+        std::string shown =
+            node.data.substr(0, std::min<std::size_t>(node.data.find('\n'), max_shown));
+        const bool cut = shown.size() < data_size(node);
         // Drop the last character if the limit has split its UTF-8 sequence.
         for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();
-        if (!is_utf8(shown)) shown = std::to_string(node.data.size()) + " bytes";
+        if (!is_utf8(shown)) shown = std::to_string(data_size(node)) + " bytes";
         if (node.withheld) shown = "(withheld)";
         std::cout << node.path << (shown.empty() ? "" : "  ") << support::escaped(shown, "\t")
                   << '\n';

@@ -25,17 +25,28 @@ using Clock = std::chrono::steady_clock;
 /// copy is unchanged, the watch confirms only this often that the copy is current.
 constexpr auto between_confirmations = std::chrono::seconds(3);
 
+/// Reads the node at `path` without its data.
+Result<InspectedRegistry> read_metadata(Inspector& inspector, const std::string& path) {
+    return inspector.subtrees({{path, 0, 0}});
+}
+
+/// Reads the node at `path` with its data, and then again with its children but without any data.
+Result<InspectedRegistry> read_with_children(Inspector& inspector, const std::string& path) {
+    return inspector.subtrees({{path}, {path, 1, 0}});
+}
+
 /// The state of a node and its children at one poll.
 struct Seen {
     std::optional<InspectedNode> node;
     std::map<std::string, std::uint64_t> children;  ///< each child's created_at, by name
 
+    /// `nodes` come from read_with_children().
     static Seen of(const std::vector<InspectedNode>& nodes) {
         Seen seen;
         for (const InspectedNode& node : nodes) {
             if (!seen.node) {
                 seen.node = node;
-            } else {
+            } else if (node.path != seen.node->path) {
                 seen.children.emplace(node.path.substr(node.path.rfind('/') + 1), node.created_at);
             }
         }
@@ -96,7 +107,7 @@ public:
             if (!opened) return false;
             inspector_ = std::move(*opened);
         }
-        const auto read = inspector_->registry(path);
+        const auto read = read_metadata(*inspector_, path);
         return read && known.is_as_known(read->nodes);
     }
 
@@ -118,7 +129,7 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
                                  event)
                   << std::flush;
     };
-    const auto first = inspector.registry(path, 1);
+    const auto first = read_with_children(inspector, path);
     if (!first) return first.error();
     Seen known = Seen::of(first->nodes);
     print(describe(path, {}, known));
@@ -130,9 +141,9 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
             own_copy.matches(path, known))
             continue;
         confirm_at = Clock::now() + between_confirmations;
-        auto read = inspector.registry(path);
+        auto read = read_metadata(inspector, path);
         const bool has_changed = read && !known.is_as_known(read->nodes);
-        if (has_changed) read = inspector.registry(path, 1);
+        if (has_changed) read = read_with_children(inspector, path);
         if (!read) {
             // The member may be restarting or partitioned for a moment, so keep polling.
             if (std::exchange(is_silent, true)) continue;

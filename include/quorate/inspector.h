@@ -104,6 +104,16 @@ struct InspectedNode {
     bool withheld = false;       ///< `data` is empty because not everybody may read it
     /// The number of the last change that created or removed a child; 0 if there was none.
     std::uint64_t children_changed_at = 0;
+    /// The number of bytes that are missing from the end of `data` because of SubtreeQuery::max_data_bytes.
+    std::uint32_t omitted_bytes = 0;
+};
+
+/// A part of the registry for Inspector::subtrees() to read.
+struct SubtreeQuery {
+    std::string path;
+    std::uint32_t levels = 0;  ///< the number of levels to read below `path`
+    /// How much of each node's data is needed; by default, all of it. A member of 0.4.0 always sends all data.
+    std::optional<std::uint32_t> max_data_bytes = {};
 };
 
 struct InspectedRegistry {
@@ -154,6 +164,10 @@ public:
     /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and at most about 256 KiB.
     Result<InspectedRegistry> registry(const std::string& path, std::uint32_t levels = 0,
                                        std::optional<std::uint64_t> enough_bytes = {});
+    /// Returns the nodes of each query in turn, as registry() would, and fails as it does. A missing path adds no node.
+    /// One request carries many queries. All of them read the same moment, except at a member of 0.4.0.
+    /// Without a query, it sends no request and returns an empty result.
+    Result<InspectedRegistry> subtrees(const std::vector<SubtreeQuery>& queries);
     /// Changes the registry, as Registry::commit() does. The nodes that it makes stay: an inspector has no session, and
     /// ephemeral nodes are refused with session_lost. If the group refuses the change, RequestDone::error says why. After
     /// no_answer the change may have been made all the same. Further errors, for a transaction over its bounds:

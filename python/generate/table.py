@@ -60,6 +60,7 @@ WAITING = {
     "Inspector::polls",
     "Inspector::registry",
     "Inspector::status",
+    "Inspector::subtrees",
     "MetricsServer::start",
     "back_up_data",
     "examine",

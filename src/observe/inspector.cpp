@@ -23,10 +23,11 @@ public:
     }
 
     const std::string& endpoint() const { return endpoint_; }
-    const InspectorOptions& options() const { return options_; }
     bool in_child() const { return fork_.in_child(); }
 
     Result<observe::QueryClient::Answer> ask(wire::Inspect question);
+    Result<InspectedRegistry> read(const std::vector<SubtreeQuery>& queries,
+                                   std::optional<std::uint64_t> enough_bytes);
     /// Sends a request that has an effect. If it gets no response, `doubt` ends the error message.
     Result<RequestDone> order(wire::Inspect request, const char* doubt);
 
@@ -160,9 +161,17 @@ Result<InspectedPolls> Inspector::polls() {
 
 Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels,
                                               std::optional<std::uint64_t> enough_bytes) {
-    return observe::read_registry(
-        [this](const wire::Inspect& question) { return impl_->ask(question); }, impl_->options(),
-        {path, levels, enough_bytes});
+    return impl_->read({{path, levels}}, enough_bytes);
+}
+
+Result<InspectedRegistry> Inspector::subtrees(const std::vector<SubtreeQuery>& queries) {
+    return impl_->read(queries, {});
+}
+
+Result<InspectedRegistry> Inspector::Impl::read(const std::vector<SubtreeQuery>& queries,
+                                                std::optional<std::uint64_t> enough_bytes) {
+    return observe::read_registry([this](const wire::Inspect& question) { return ask(question); },
+                                  options_, queries, enough_bytes);
 }
 
 Result<RequestDone> Inspector::Impl::order(wire::Inspect request, const char* doubt) {

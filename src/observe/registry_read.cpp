@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <span>
 #include <thread>
 #include <utility>
 #include <variant>
 
 #include "io/monotonic_clock.h"
+#include "registry/path.h"
 #include "support/stale_advice.h"
 
 namespace quorate::observe {
@@ -15,6 +18,13 @@ namespace {
 
 constexpr int max_read_attempts = 4;
 constexpr auto between_barriers = std::chrono::milliseconds(25);
+/// A request names twice as many further subtrees as the last page has finished, so that few are
+/// named again, and a slow link gets short requests. These are the bounds.
+constexpr std::size_t min_further = 16;
+constexpr std::size_t max_further_bytes = 64 << 10;
+/// A member of 0.4.0 needs a round trip for each subtree. With more subtrees than this, the client
+/// reads their common ancestor instead.
+constexpr std::size_t max_round_trips = 128;
 
 /// A member's id and its run, which together identify a process's copy of the registry.
 using Replica = std::pair<MemberId, std::uint64_t>;
@@ -72,11 +82,11 @@ public:
 
     /// Returns false if `page` continues the read from another version of the tree.
     bool fits(const wire::RegistryPage& page) const {
-        return all_.nodes.empty() || page.changed_at == all_.changed_at;
+        return !has_page_ || page.changed_at == all_.changed_at;
     }
-    /// Returns true if another page is needed.
+    /// Returns false if `enough_bytes` ends the read.
     bool add(const wire::RegistryPage& page) {
-        if (all_.nodes.empty()) all_.changed_at = page.changed_at;
+        if (!std::exchange(has_page_, true)) all_.changed_at = page.changed_at;
         for (const wire::RegistryNode& node : page.nodes) {
             // `enough_bytes` ends the read where a full-sized page would end, whatever the link's
             // rate.
@@ -91,35 +101,98 @@ public:
             bytes_ += node.path.size() + node.data.size();
             all_.nodes.push_back({node.path, std::string(node.data.view()), node.version,
                                   node.ephemeral, node.created_at, node.changed_at, node.created_ms,
-                                  node.changed_ms, node.children, node.withheld, node.children_at});
+                                  node.changed_ms, node.children, node.withheld, node.children_at,
+                                  node.omitted_bytes});
         }
-        return page.more && !page.nodes.empty();
+        return true;
     }
     InspectedRegistry take() { return std::move(all_); }
 
 private:
     const std::optional<std::uint64_t> enough_bytes_;
     InspectedRegistry all_;
+    bool has_page_ = false;
     std::uint64_t bytes_ = 0;
     std::size_t page_nodes_ = 0;
     std::size_t page_bytes_ = 0;
 };
 
+/// Makes `question` ask for the first of `queries`, and for some of the following ones. `finished`
+/// is the number of subtrees that the last page has completed.
+void name_subtrees(wire::Inspect& question, std::span<const SubtreeQuery> queries,
+                   std::size_t finished) {
+    question.path = queries.front().path;
+    question.levels = queries.front().levels;
+    question.max_data_bytes = queries.front().max_data_bytes.value_or(registry::all_data);
+    question.further.clear();
+    const std::size_t count = std::clamp(2 * finished, min_further, wire::Inspect::max_further);
+    std::size_t bytes = 0;
+    for (const SubtreeQuery& each : queries.subspan(1)) {
+        if (question.further.size() == count || bytes >= max_further_bytes) break;
+        bytes += each.path.size();
+        question.further.push_back(
+            {each.path, each.levels, each.max_data_bytes.value_or(registry::all_data)});
+    }
+    question.continues = 1 + question.further.size() < queries.size();
+}
+
+/// Returns true if `path` is `ancestor` or lies below it.
+bool is_within(std::string_view path, std::string_view ancestor) {
+    return ancestor == "/" || (path.starts_with(ancestor) &&
+                               (path.size() == ancestor.size() || path[ancestor.size()] == '/'));
+}
+
+std::size_t depth_of(std::string_view path) {
+    return path == "/" ? 0 : static_cast<std::size_t>(std::ranges::count(path, '/'));
+}
+
+/// Reads the smallest subtree that contains all `queries`, and returns the nodes of each from it.
+Result<InspectedRegistry> read_common_ancestor(const Ask& ask, const InspectorOptions& options,
+                                               const std::vector<SubtreeQuery>& queries) {
+    std::string ancestor = queries.front().path.starts_with('/') ? queries.front().path : "/";
+    for (const SubtreeQuery& query : queries) {
+        while (!is_within(query.path, ancestor)) {
+            ancestor.resize(std::max<std::size_t>(ancestor.rfind('/'), 1));
+        }
+    }
+    const auto all = read_registry(ask, options, {{ancestor, registry::max_depth}});
+    if (!all) return all.error();
+    const std::vector<InspectedNode>& nodes = all->nodes;
+    std::map<std::string_view, std::size_t> positions;
+    for (std::size_t i = 0; i < nodes.size(); ++i) positions.emplace(nodes[i].path, i);
+    InspectedRegistry wanted{{}, all->changed_at};
+    for (const SubtreeQuery& query : queries) {
+        const auto first = positions.find(query.path);
+        if (first == positions.end()) continue;
+        // A node's descendants follow it directly.
+        for (auto i = first->second; i < nodes.size() && is_within(nodes[i].path, query.path);
+             ++i) {
+            if (depth_of(nodes[i].path) - depth_of(query.path) <= query.levels) {
+                wanted.nodes.push_back(nodes[i]);
+            }
+            if (query.levels == 0) break;
+        }
+    }
+    return wanted;
+}
+
 }  // namespace
 
 Result<InspectedRegistry> read_registry(const Ask& ask, const InspectorOptions& options,
-                                        const Subtree& subtree) {
+                                        const std::vector<SubtreeQuery>& queries,
+                                        std::optional<std::uint64_t> enough_bytes) {
+    if (queries.empty()) return InspectedRegistry{};
     std::optional<Replica> after_barrier;
     for (int attempt = 0; attempt < max_read_attempts; ++attempt) {
         wire::Inspect question{.subject = wire::Inspect::Subject::registry,
                                .reply_to = {},
-                               .path = subtree.path,
-                               .levels = subtree.levels,
                                .view = random_number(),
                                .paced = true};
         if (!options.stale)
             question.sync_within_ms = static_cast<std::uint32_t>(time_to_sync(options).count());
-        for (Pages pages(subtree.enough_bytes);;) {
+        std::span<const SubtreeQuery> unread = queries;
+        name_subtrees(question, unread, 0);
+        for (Pages pages(enough_bytes);;) {
             const auto answer = ask(question);
             if (!answer) return answer.error();
             const auto* refused = std::get_if<RequestDone>(&answer->response.answer);
@@ -139,7 +212,16 @@ Result<InspectedRegistry> read_registry(const Ask& ask, const InspectorOptions& 
             // A member that serves too many long reads keeps no snapshot for a further one.
             if (page->synced && !pages.fits(*page)) break;
             if (!pages.add(*page)) return pages.take();
-            question.after = page->nodes.back().path;
+            const bool ends_inside = page->more && !page->nodes.empty();
+            const bool is_of_040 = !ends_inside && page->finished == 0;
+            if (is_of_040 && queries.size() > max_round_trips) {
+                return read_common_ancestor(ask, options, queries);
+            }
+            const std::size_t finished = is_of_040 ? 1 : page->finished;
+            if (finished >= unread.size()) return pages.take();
+            unread = unread.subspan(finished);
+            name_subtrees(question, unread, finished);
+            question.after = ends_inside ? page->nodes.back().path : std::string();
         }
     }
     return not_current(ErrorCode::would_block,

@@ -1,5 +1,7 @@
 #include "registry/pages.h"
 
+#include <array>
+
 #include "registry/path.h"
 
 namespace quorate::registry {
@@ -8,18 +10,33 @@ namespace {
 
 class Page {
 public:
-    Page(const PageRequest& wanted,
-         const std::function<void(const std::string& path, const Node& node)>& found)
-        : wanted_(wanted), found_(found), path_(wanted.path == "/" ? "" : wanted.path) {}
+    Page(const SubtreesRequest& wanted, const FoundNode& found) : wanted_(wanted), found_(found) {}
 
+    std::size_t nodes() const { return nodes_; }
+
+    /// Adds the nodes of `subtree` that follow the path `after`. Returns false if the page filled
+    /// up first.
+    bool add_subtree(const Tree& tree, const Subtree& subtree, std::string_view after) {
+        const Node* first = tree.find(subtree.path);
+        // Add nothing if the resume position does not start with the requested path.
+        if (first == nullptr || (!after.empty() && !after.starts_with(subtree.path))) return true;
+        path_ = subtree.path == "/" ? "" : subtree.path;
+        max_data_bytes_ = subtree.max_data_bytes;
+        if (after.empty() && !add(*first)) return false;
+        after.remove_prefix(after.empty() ? 0 : path_.size());
+        if (after == "/") after = {};
+        return add_below(*first, subtree.levels, after);
+    }
+
+private:
     /// Adds `node` to the page. Returns false, without adding it, if the page is full.
     bool add(const Node& node) {
-        const std::size_t size = view(node.data).size();
-        const bool full = nodes_ == wanted_.most_nodes || bytes_ + size > wanted_.most_bytes;
+        const std::string_view data = view(node.data).substr(0, max_data_bytes_);
+        const bool full = nodes_ == wanted_.max_nodes || bytes_ + data.size() > wanted_.max_bytes;
         if (nodes_ > 0 && full) return false;
         ++nodes_;
-        bytes_ += size;
-        found_(path_.empty() ? "/" : path_, node);
+        bytes_ += data.size();
+        found_(path_.empty() ? "/" : path_, node, data);
         return true;
     }
     /// Adds up to `levels` levels of the descendants of `node`, resuming after the path `after`,
@@ -44,8 +61,6 @@ public:
         }
         return true;
     }
-
-private:
     bool add_below_child(const ChildEntry& child, std::uint32_t levels, std::string_view after) {
         const std::size_t length = path_.size();
         path_ += '/';
@@ -55,9 +70,10 @@ private:
         return all;
     }
 
-    const PageRequest& wanted_;
-    const std::function<void(const std::string& path, const Node& node)>& found_;
+    const SubtreesRequest& wanted_;
+    const FoundNode& found_;
     std::string path_;
+    std::uint32_t max_data_bytes_ = all_data;  ///< Of the current subtree.
     std::size_t nodes_ = 0;
     std::size_t bytes_ = 0;
 };
@@ -66,16 +82,25 @@ private:
 
 bool read_page(const Tree& tree, const PageRequest& wanted,
                const std::function<void(const std::string& path, const Node& node)>& found) {
-    const Node* first = tree.find(wanted.path);
-    if (first == nullptr) return false;
+    const std::array subtree{Subtree{std::string(wanted.path), wanted.levels}};
+    return read_subtrees(tree, {subtree, wanted.after, wanted.most_nodes, wanted.most_bytes},
+                         [&](const std::string& path, const Node& node, std::string_view) {
+                             found(path, node);
+                         })
+        .more;
+}
+
+PageEnd read_subtrees(const Tree& tree, const SubtreesRequest& wanted, const FoundNode& found) {
     Page page(wanted, found);
-    std::string_view after = wanted.after;
-    // Return an empty page if the resume position does not start with the requested path.
-    if (!after.empty() && !after.starts_with(wanted.path)) return false;
-    if (after.empty() && !page.add(*first)) return true;
-    after.remove_prefix(after.empty() || wanted.path == "/" ? 0 : wanted.path.size());
-    if (after == "/") after = {};
-    return !page.add_below(*first, wanted.levels, after);
+    std::uint32_t finished = 0;
+    for (const Subtree& subtree : wanted.subtrees) {
+        const std::size_t before = page.nodes();
+        if (!page.add_subtree(tree, subtree, finished == 0 ? wanted.after : std::string_view())) {
+            return {finished, page.nodes() > before};
+        }
+        ++finished;
+    }
+    return {finished, false};
 }
 
 }  // namespace quorate::registry

@@ -115,8 +115,12 @@ struct Measure {
     }
     std::size_t operator()(const OtherDeployment&) const { return 0; }
     std::size_t operator()(const Inspect& m) const {
-        return words_of(m.reply_to) + words_of(m.path) + words_of(m.after) +
-               consensus::words_of(m.parts);
+        std::size_t words = words_of(m.reply_to) + words_of(m.path) + words_of(m.after) +
+                            consensus::words_of(m.parts);
+        for (const registry::Subtree& each : m.further) {
+            words += capnp::sizeInWords<capn::Inspect::Subtree>() + words_of(each.path);
+        }
+        return words;
     }
     std::size_t operator()(const Inspection& m) const { return inspection_words(m); }
     std::size_t operator()(const ProposalReply& m) const { return words_of(m.reason); }
@@ -531,6 +535,16 @@ struct Writer {
         to.setView(m.view);
         to.setPaced(m.paced);
         to.setSyncWithinMs(m.sync_within_ms);
+        to.setMaxDataBytes(m.max_data_bytes);
+        to.setContinues(m.continues);
+        if (!m.further.empty()) {
+            auto list = to.initFurther(count_of(m.further.size()));
+            for (unsigned i = 0; i < list.size(); ++i) {
+                list[i].setPath(as_text(m.further[i].path));
+                list[i].setLevels(m.further[i].levels);
+                list[i].setMaxDataBytes(m.further[i].max_data_bytes);
+            }
+        }
         if (m.parts.empty()) return;  // a null list takes no room
         consensus::write_parts(to.initParts(count_of(m.parts.size())), m.parts);
     }

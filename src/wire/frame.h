@@ -24,6 +24,7 @@
 #include "quorate/transfer_status.h"
 #include "raft/messages.h"
 #include "registry/changes.h"
+#include "registry/pages.h"
 #include "registry/path.h"
 
 namespace quorate::wire {
@@ -406,6 +407,13 @@ struct Inspect {
     /// If nonzero, a read of the registry must be linearizable, and may wait this long for the
     /// leader. Release 0.4.0 ignores it.
     std::uint32_t sync_within_ms = 0;
+    // Release 0.4.0 also ignores the following fields.
+    std::uint32_t max_data_bytes = registry::all_data;  ///< for each node at or below `path`
+    /// The subtrees to read after `path`, as far as the page has room.
+    std::vector<registry::Subtree> further = {};
+    bool continues = false;  ///< a later request of this view will name more subtrees
+
+    static constexpr std::size_t max_further = 1024;
 };
 struct RegistryNode {
     std::string path;
@@ -416,9 +424,10 @@ struct RegistryNode {
     std::uint64_t changed_at = 0;
     std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
-    std::uint64_t children = 0;     ///< how many it has
-    bool withheld = false;          ///< `data` isn't here: not everybody may read it
-    std::uint64_t children_at = 0;  ///< when one came or went last
+    std::uint64_t children = 0;       ///< how many it has
+    bool withheld = false;            ///< `data` isn't here: not everybody may read it
+    std::uint64_t children_at = 0;    ///< when one came or went last
+    std::uint32_t omitted_bytes = 0;  ///< the size of the data beyond the requested limit
 };
 /// In the order of their paths, part by part: each behind its parent.
 struct RegistryPage {
@@ -428,6 +437,8 @@ struct RegistryPage {
     bool more = false;
     std::uint64_t changed_at = 0;  ///< grows with each change of the whole registry
     bool synced = false;           ///< true if the member has honoured Inspect::sync_within_ms
+    /// The number of requested subtrees that are complete. Release 0.4.0 always sends 0.
+    std::uint32_t finished = 0;
 };
 /// A member that takes no part in the group (quorate::MissingMember).
 struct Absentee {

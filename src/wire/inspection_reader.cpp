@@ -35,6 +35,15 @@ Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
     read.view = source.getView();
     read.paced = source.getPaced();
     read.sync_within_ms = source.getSyncWithinMs();
+    read.max_data_bytes = source.getMaxDataBytes();
+    read.continues = source.getContinues();
+    require(source.getFurther().size() <= Inspect::max_further,
+            "too many subtrees in an Inspect request");
+    for (const auto each : source.getFurther()) {
+        const std::string_view path = consensus::view(each.getPath());
+        require(path.size() <= registry::max_path_bytes, "registry path too long");
+        read.further.push_back({std::string(path), each.getLevels(), each.getMaxDataBytes()});
+    }
     return read;
 }
 

@@ -45,6 +45,7 @@ void write_page(capn::RegistryPage::Builder to, const RegistryPage& page) {
     to.setMore(page.more);
     to.setSynced(page.synced);
     to.setChangedAt(page.changed_at);
+    to.setFinished(page.finished);
     if (page.nodes.empty()) return;  // an unset list reads as empty and takes no space
     auto nodes = to.initNodes(count_of(page.nodes.size()));
     for (unsigned i = 0; i < page.nodes.size(); ++i) {
@@ -60,6 +61,7 @@ void write_page(capn::RegistryPage::Builder to, const RegistryPage& page) {
         nodes[i].setChildren(node.children);
         nodes[i].setWithheld(node.withheld);
         nodes[i].setChildrenAt(node.children_at);
+        nodes[i].setOmittedBytes(node.omitted_bytes);
     }
 }
 
@@ -101,6 +103,7 @@ RegistryPage FrameReader::registry_page(capn::RegistryPage::Reader source) const
     page.more = source.getMore();
     page.synced = source.getSynced();
     page.changed_at = source.getChangedAt();
+    page.finished = source.getFinished();
     require(source.getNodes().size() <= RegistryPage::most_nodes,
             "too many nodes in a registry page");
     for (const auto each : source.getNodes()) {
@@ -108,7 +111,7 @@ RegistryPage FrameReader::registry_page(capn::RegistryPage::Reader source) const
                               payload(each.getData()), each.getVersion(), each.getEphemeral(),
                               each.getCreatedAt(), each.getChangedAt(), each.getCreatedMs(),
                               each.getChangedMs(), each.getChildren(), each.getWithheld(),
-                              each.getChildrenAt()});
+                              each.getChildrenAt(), each.getOmittedBytes()});
     }
     return page;
 }

@@ -42,7 +42,28 @@ std::size_t bytes_of(const wire::Inspect& question) {
     for (const registry::Part& part : question.parts) {
         bytes += sizeof part + registry::bytes_of(part);
     }
+    for (const registry::Subtree& each : question.further) bytes += sizeof each + each.path.size();
     return bytes;
+}
+
+/// Returns `node` with the `wanted` start of its data. The client has no registry identity, so it
+/// gets only the data, and the size of data, that anyone may read.
+wire::RegistryNode inspected_node(const std::string& path, const registry::Node& node,
+                                  std::string_view wanted) {
+    const bool open = registry::permits(node.access, registry::may_read, {});
+    const std::size_t omitted = open ? registry::view(node.data).size() - wanted.size() : 0;
+    return {.path = path,
+            .data = Payload(open ? std::string(wanted) : std::string()),
+            .version = node.version,
+            .ephemeral = node.session != 0,
+            .created_at = node.created_at,
+            .changed_at = node.changed_at,
+            .created_ms = node.created_ms,
+            .changed_ms = node.changed_ms,
+            .children = node.children.size(),
+            .withheld = !open,
+            .children_at = node.children_at,
+            .omitted_bytes = static_cast<std::uint32_t>(omitted)};
 }
 
 /// Returns how much of a shared limit `origin` may use. Read-only keys leave half to the others.
@@ -298,25 +319,27 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
                                       ? 2 * view.window.next_piece(context_.now(), limits)
                                       : page_bytes;
     std::size_t bytes = 0;
-    page.more = registry::read_page(
+    std::vector<registry::Subtree> subtrees{
+        {question.path, question.levels, question.max_data_bytes}};
+    subtrees.insert(subtrees.end(), question.further.begin(), question.further.end());
+    const registry::PageEnd end = registry::read_subtrees(
         view.tree,
-        {question.path, question.levels, question.after,
-         std::min(max_bytes / 128, wire::RegistryPage::most_nodes), max_bytes},
-        [&](const std::string& path, const registry::Node& node) {
-            // The client has no registry identity, so it gets only the data that anyone may read.
-            const bool open = registry::permits(node.access, registry::may_read, {});
-            const std::string_view data =
-                open && node.data ? registry::view(node.data) : std::string_view();
-            page.nodes.push_back({path, Payload(std::string(data)), node.version, node.session != 0,
-                                  node.created_at, node.changed_at, node.created_ms,
-                                  node.changed_ms, node.children.size(), !open, node.children_at});
-            bytes += path.size() + data.size();
+        {subtrees, question.after, std::min(max_bytes / 128, wire::RegistryPage::most_nodes),
+         max_bytes},
+        [&](const std::string& path, const registry::Node& node, std::string_view data) {
+            page.nodes.push_back(inspected_node(path, node, data));
+            bytes += path.size() + page.nodes.back().data.size();
         });
-    free_at_ += share * (page.nodes.size() * per_node + bytes / 1024 * per_kilobyte);
-    if (known != views_.end() || (page.more && has_view)) {
+    page.more = end.more;
+    page.finished = end.finished;
+    // Looking up a missing node costs time too.
+    const std::size_t visited = std::max<std::size_t>(page.nodes.size(), end.finished);
+    free_at_ += share * (visited * per_node + bytes / 1024 * per_kilobyte);
+    const bool continues = end.finished < subtrees.size() || question.continues;
+    if (known != views_.end() || (continues && has_view)) {
         // Keep this version of the tree for the read's later pages. Keep it briefly after the last
         // page too, in case that response is lost and the client retries.
-        view.used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
+        view.used_at = context_.now() - (continues ? Nanos{0} : longest_silence / 2);
         view.window.sent(context_.now(), 0, std::max(bytes, max_bytes));
         views_[{asker, question.view}] = std::move(view);
     }

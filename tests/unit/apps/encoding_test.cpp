@@ -46,6 +46,19 @@ TEST(TextLines, SplitAtLfCrLfAndCrInEachEncoding) {
     EXPECT_EQ(lines_of("\n\r"), (Lines{"", ""}));
 }
 
+TEST(TextLines, SplitALongInputWhereverItsLineEndsFall) {
+    // Three units per line and three offsets put a CR and an LF at the end of some read block.
+    for (const std::size_t first : {20'000U, 20'001U, 20'002U}) {
+        Lines lines{std::string(first, 'x')};
+        lines.resize(10'000, "a");
+        std::string text;
+        for (const std::string& line : lines) text += line + "\r\n";
+        EXPECT_EQ(lines_of(text, 30'000), lines);
+        EXPECT_EQ(lines_of("\xFF\xFE" + as_utf16(text, true), 30'000), lines);
+        EXPECT_EQ(lines_of("\xFE\xFF" + as_utf16(text, false), 30'000), lines);
+    }
+}
+
 TEST(TextLines, PreserveNonAsciiCharacters) {
     EXPECT_EQ(lines_of("\xC3\xA9\n\xE9"), (Lines{"\xC3\xA9", "\xE9"}));
     // U+010A contains the byte of a line feed, and U+1F600 is a surrogate pair.

@@ -75,5 +75,22 @@ TEST(Pages, ResumeAfterARemovedNode) {
         << "that is not below it";
 }
 
+TEST(Pages, EndInsideOrBetweenSubtreesAndCountOnlyTheWantedData) {
+    const Tree tree = tree_of({"/a/1", "/a/2", "/b"});
+    const Subtree subtrees[] = {{"/missing"}, {"/a", 1, 1}, {"/b"}};
+    std::string found;
+    const auto read_up_to = [&](std::size_t max_bytes) {
+        found.clear();
+        return read_subtrees(tree, {subtrees, {}, 10, max_bytes},
+                             [&](const std::string& path, const Node&, std::string_view data) {
+                                 found += path + '=' + std::string(data) + ' ';
+                             });
+    };
+    EXPECT_EQ(read_up_to(1), (PageEnd{1, true}));
+    EXPECT_EQ(read_up_to(5), (PageEnd{2, false}));
+    EXPECT_EQ(read_up_to(6), (PageEnd{3, false}));
+    EXPECT_EQ(found, "/a= /a/1=1 /a/2=1 /b=1234 ");
+}
+
 }  // namespace
 }  // namespace quorate::registry

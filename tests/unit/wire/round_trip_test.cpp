@@ -338,6 +338,26 @@ TEST(Inspections, ArriveAsTheyWereSent) {
     EXPECT_EQ(record.votes[1].voter_name, "");
 }
 
+TEST(Inspections, CarrySubtreesWithinTheirLimits) {
+    Inspect sent{Inspect::Subject::registry, 1, "tcp://10.0.0.9:1"};
+    EXPECT_EQ(sent_and_received(sent).max_data_bytes, registry::all_data);
+    sent.max_data_bytes = 0;
+    sent.further.assign(Inspect::max_further, {"/a", 2, 3});
+    sent.continues = true;
+    const Inspect read = sent_and_received(sent);
+    EXPECT_EQ(read.max_data_bytes, 0U);
+    EXPECT_TRUE(read.continues);
+    ASSERT_EQ(read.further.size(), Inspect::max_further);
+    EXPECT_EQ(read.further.back().path, "/a");
+    EXPECT_EQ(read.further.back().levels, 2U);
+    EXPECT_EQ(read.further.back().max_data_bytes, 3U);
+
+    sent.further.emplace_back();
+    EXPECT_TRUE(std::holds_alternative<DecodeError>(decode(encode(frame_of(sent)), group_name)));
+    sent.further = {{std::string(registry::max_path_bytes + 1, 'x')}};
+    EXPECT_TRUE(std::holds_alternative<DecodeError>(decode(encode(frame_of(sent)), group_name)));
+}
+
 TEST(Inspections, OfPollsArriveAsTheyWereSent) {
     EXPECT_EQ(sent_and_received(Inspect{Inspect::Subject::polls, 1, "tcp://10.0.0.9:1"}).subject,
               Inspect::Subject::polls);

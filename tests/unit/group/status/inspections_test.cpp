@@ -176,6 +176,42 @@ TEST(Inspections, WithholdDataThatIsNotWorldReadable) {
     EXPECT_EQ(page.nodes[3].data.view(), "x");
 }
 
+TEST(Inspections, ReportTheSizeOfOmittedDataOnlyIfItIsWorldReadable) {
+    Asked here;
+    here.make("/a", {{"name:ann", registry::may_do_all}});
+    here.make("/b");
+    const wire::Inspect question{.subject = Subject::registry,
+                                 .reply_to = {},
+                                 .path = "/",
+                                 .levels = 1,
+                                 .max_data_bytes = 0};
+    const auto page = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
+    ASSERT_EQ(page.nodes.size(), 3U);
+    EXPECT_EQ(page.nodes[1].omitted_bytes, 0U);
+    EXPECT_EQ(page.nodes[2].omitted_bytes, 1U);
+    EXPECT_EQ(page.nodes[2].data.view(), "");
+}
+
+TEST(Inspections, KeepTheSnapshotOnlyForAReadThatContinues) {
+    for (const bool continues : {false, true}) {
+        Asked here;
+        here.make("/a");
+        const wire::Inspect question{.subject = Subject::registry,
+                                     .reply_to = {},
+                                     .path = "/a",
+                                     .view = 3,
+                                     .further = {{"/b"}},
+                                     .continues = continues};
+        const auto first = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
+        EXPECT_EQ(first.finished, 2U);
+        EXPECT_EQ(first.nodes.size(), 1U);
+        here.make("/b");
+        here.pass(10ms);
+        const auto second = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
+        EXPECT_EQ(second.nodes.size(), continues ? 1U : 2U);
+    }
+}
+
 TEST(Inspections, KeepAcceptingRegistryChangesAfterThousandsOfRequests) {
     Asked here;
     const raft::Index before = here.known.raft->log().last_index();
