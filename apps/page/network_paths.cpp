@@ -11,9 +11,9 @@ namespace quorate::apps::page {
 namespace {
 
 constexpr std::size_t max_path_rows = 100;
-/// Warn only after a path has been faulty in this many consecutive samples, because a path briefly
+/// Warn only after a member has reported a path as faulty for this long, because a path briefly
 /// appears to be down whenever a process stalls.
-constexpr int lasting_fault_samples = 3;
+constexpr std::int64_t lasting_fault_ms = 1500;
 
 std::string path_warning(PathState state, const std::vector<std::string>& pairs) {
     const std::string between = some_of(pairs);
@@ -24,12 +24,14 @@ std::string path_warning(PathState state, const std::vector<std::string>& pairs)
 
 }  // namespace
 
-void NetworkPaths::describe(const std::vector<const InspectedStatus*>& members, std::int64_t now_ms,
+void NetworkPaths::describe(const std::vector<const StatusSample*>& members, std::int64_t now_ms,
                             Json& now, Findings& findings) {
     if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) {
         std::vector<Row> rows;
-        for (const InspectedStatus* member : members) {
-            for (const PathStatus& path : member->paths) rows.push_back({member, &path});
+        for (const StatusSample* member : members) {
+            const std::int64_t reported_ms = now_ms - member->age / std::chrono::milliseconds(1);
+            for (const PathStatus& path : member->response->paths)
+                rows.push_back({member->response.get(), &path, reported_ms});
         }
         std::ranges::sort(rows, {}, [](const Row& row) {
             return std::tuple(!is_faulty(*row.path),
@@ -40,10 +42,10 @@ void NetworkPaths::describe(const std::vector<const InspectedStatus*>& members, 
     }
     now["paths"] = table_;
     now["paths_left_out"] = left_out_;
-    for (const InspectedStatus* member : members) {
-        if (member->datagram_problem.empty()) continue;
-        findings.warning(as_text(member->name) + " has no UDP socket (" +
-                         as_text(member->datagram_problem) + ").");
+    for (const StatusSample* member : members) {
+        if (member->response->datagram_problem.empty()) continue;
+        findings.warning(as_text(member->response->name) + " has no UDP socket (" +
+                         as_text(member->response->datagram_problem) + ").");
     }
     for (const std::string& warning : warnings_) findings.warning(warning);
 }
@@ -63,13 +65,13 @@ void NetworkPaths::update_table(const std::vector<Row>& rows) {
 }
 
 void NetworkPaths::update_warnings(const std::vector<Row>& rows) {
-    auto before = std::exchange(faulty_samples_, {});
+    auto before = std::exchange(faulty_since_ms_, {});
     std::map<PathState, std::vector<std::string>, std::greater<>> lasting;
     for (const Row& row : rows) {
         if (!is_faulty(*row.path)) continue;
         const std::pair key(row.from->status.id, row.path->endpoint);
-        faulty_samples_[key] = std::min(before[key] + 1, lasting_fault_samples);
-        if (faulty_samples_[key] < lasting_fault_samples) continue;
+        faulty_since_ms_[key] = before.try_emplace(key, row.reported_ms).first->second;
+        if (row.reported_ms < faulty_since_ms_[key] + lasting_fault_ms) continue;
         std::vector<std::string>& pairs = lasting[row.path->state];
         std::string pair = as_text(row.from->name) + " to " + as_text(row.path->name);
         if (pairs.empty() || pairs.back() != pair) pairs.push_back(std::move(pair));

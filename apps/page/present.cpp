@@ -1,8 +1,8 @@
 #include "apps/page/present.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
-#include <tuple>
 
 #include "apps/common/budget_output.h"
 #include "apps/common/clock_output.h"
@@ -35,13 +35,12 @@ struct View {
         });
         return found == samples.end() ? nullptr : &*found;
     }
-    /// Returns one response from each responding member.
-    std::vector<const InspectedStatus*> responses() const {
-        std::vector<const InspectedStatus*> all;
+    /// Returns one sample of each responding member.
+    std::vector<const StatusSample*> responding() const {
+        std::vector<const StatusSample*> all;
         std::set<MemberId> seen;
         for (const StatusSample& each : samples) {
-            if (each.response && seen.insert(each.response->status.id).second)
-                all.push_back(each.response.get());
+            if (each.response && seen.insert(each.response->status.id).second) all.push_back(&each);
         }
         return all;
     }
@@ -149,7 +148,8 @@ void find_member_problems(const View& view, Findings& findings) {
     std::map<std::string, std::vector<std::string>> beacons;
     std::map<std::string, std::vector<std::string>> waiting;
     std::map<std::string, std::vector<std::string>> other_leaders;
-    for (const InspectedStatus* each : view.responses()) {
+    for (const StatusSample* sample : view.responding()) {
+        const InspectedStatus* each = sample->response.get();
         const GroupStatus& its = each->status;
         if (view.is_formed() && its.state == State::outside) {
             outside.push_back(as_text(each->name));
@@ -265,23 +265,6 @@ Json describe_member(const MemberInfo& member, const char* condition, bool leads
 
 }  // namespace
 
-const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_data) {
-    const auto worth = [](const StatusSample& each) {
-        const GroupStatus& status = each.response->status;
-        return std::tuple(status.state != State::outside, status.quorum, status.epoch, status.term,
-                          status.state == State::leader, static_cast<bool>(status.leader),
-                          status.members.size());
-    };
-    const StatusSample* best = nullptr;
-    for (const StatusSample& each : samples) {
-        if (!each.response || (best != nullptr && worth(each) <= worth(*best))) continue;
-        const GroupStatus& status = each.response->status;
-        const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
-        if (!with_data || self == status.members.end() || self->role != Role::witness) best = &each;
-    }
-    return best;
-}
-
 void Present::remember(const std::vector<MemberInfo>& members, std::size_t missing,
                        std::int64_t now_ms) {
     for (const MemberInfo& before : members_) {
@@ -370,8 +353,9 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         find_absent_members(view, gone_, missing, findings);
         find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
-        paths_.describe(view.responses(), now_ms, now, findings);
-        for (const InspectedStatus* sender : view.responses()) {
+        paths_.describe(view.responding(), now_ms, now, findings);
+        for (const StatusSample* sample : view.responding()) {
+            const InspectedStatus* sender = sample->response.get();
             for (const TransferStatus& transfer : sender->transfers) {
                 Json row = describe_transfer(transfer);
                 row.update({{"name", as_text(transfer.name)}, {"from", as_text(sender->name)}});

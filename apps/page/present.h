@@ -2,34 +2,17 @@
 // any problems. This code does no I/O.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "apps/common/event_output.h"
 #include "apps/page/network_paths.h"
-#include "quorate/inspector.h"
+#include "apps/page/sample.h"
 #include "standby/program_status.h"
 
 namespace quorate::apps::page {
-
-/// The result of the latest status query to one endpoint.
-struct StatusSample {
-    std::string endpoint;
-    /// The response; null if there is none or it is too old.
-    std::shared_ptr<const InspectedStatus> response;
-    Duration age{};       ///< the age of the response
-    std::string why_not;  ///< the error if there is no response; empty during the first query
-};
-
-/// Returns the sample with the most authoritative response, or null if there is none. Prefers a
-/// member that has joined the group, then one with a quorum, then the latest epoch and term, then
-/// the leader. If `with_data` is true, skips witnesses, which store no data.
-const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_data = false);
 
 class Present {
 public:

@@ -1,7 +1,6 @@
 #include "apps/page/watch.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <functional>
 #include <system_error>
 #include <utility>
@@ -17,13 +16,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The polling interval for voters, for the first poller, and for the members that supply the
-/// page's data. Voters are polled often because the next leader will be a voter.
-constexpr Duration fast_interval = 100ms;
-constexpr Duration slow_interval = 1s;
+/// The shortest pause between two status queries to one member, and the same after a failure.
+constexpr Duration status_pause = 100ms;
+constexpr Duration retry_pause = 300ms;
+/// The interval between the steps of the Schedule, which determines the load on a large group.
 constexpr Duration compose_interval = 40ms;
 constexpr Duration history_interval = 200ms;
-/// A member's last response is ignored once it is older than the polling interval plus this margin.
+/// The polls of a large group are read less often, because each lists the ballots of all members.
+constexpr Duration pause_per_ballot = 500us;
+/// A member's last response is discarded once a later query has been pending for this long.
 constexpr Duration overdue = 1s;
 /// The maximum number of members that are polled directly. Further members are shown as the group
 /// reports them.
@@ -132,26 +133,31 @@ Result<InspectedStatus> Watch::ask_status(std::unique_ptr<Inspector>& inspector,
 void Watch::poll_status(const std::stop_token& stop, Poller& poller) {
     std::unique_ptr<Inspector> inspector;
     Asked asked;
-    Duration pace{};
+    Duration pause{};
     do {
+        Lock lock(mutex_);
+        if (!poller.requested.wait(lock, stop, [&poller] { return poller.is_requested; })) return;
+        poller.is_requested = false;
+        poller.waiting_since = Clock::now();
+        lock.unlock();
         auto answer = ask_status(inspector, poller.endpoint);
         std::shared_ptr<const InspectedStatus> response;
         if (answer) response = std::make_shared<const InspectedStatus>(std::move(*answer));
-        {
-            const Lock lock(mutex_);
-            poller.last.response = response;
-            poller.last.why_not = response ? "" : translate_option_names(answer.error().message);
-            if (response) poller.last.endpoint = inspector->endpoint();
-            poller.heard_at = Clock::now();
-            pace = poller.is_polled_often ? fast_interval : slow_interval;
-        }
+        lock.lock();
+        poller.last.response = response;
+        poller.last.why_not = response ? "" : translate_option_names(answer.error().message);
+        if (response) poller.last.endpoint = inspector->endpoint();
+        poller.waiting_since = poller.heard_at = Clock::now();
+        lock.unlock();
         if (response) {
             ask_history(*inspector, poller, response->status, asked);
         } else {
             inspector.reset();  // reconnect next time: this host's address may have changed
-            pace = std::max(pace, 3 * fast_interval);
         }
-    } while (rest(stop, pace));
+        pause = response ? status_pause : retry_pause;
+        lock.lock();
+        poller.waiting_since.reset();
+    } while (rest(stop, pause));
 }
 
 /// Queries the member's elections and polls, but only if they may have changed.
@@ -161,8 +167,11 @@ void Watch::ask_history(Inspector& inspector, const Poller& poller, const GroupS
     Lock lock(mutex_);
     const bool is_new = !asked.member;
     const bool is_source = poller.is_source;
-    const bool has_elected =
-        poller.is_polled_often && (asked.leader != status.leader || asked.term != status.term);
+    const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
+    // The member that was elected, or that waited in vain for a leader, was a voter.
+    const bool is_non_voter = self != status.members.end() && !self->voter;
+    const bool has_elected = (is_source || !is_non_voter) &&
+                             (asked.leader != status.leader || asked.term != status.term);
     const std::uint64_t actions_version = history_.actions_version();
     const bool has_news =
         (is_source && (asked.commit_index != status.commit_index || asked.has_armed)) ||
@@ -178,10 +187,13 @@ void Watch::ask_history(Inspector& inspector, const Poller& poller, const GroupS
         history_.take(*answer);
         lock.unlock();
     }
-    if (has_news && Clock::now() >= asked.polls_at + history_interval) {
+    if (has_news && Clock::now() >= asked.next_polls_at) {
         const auto answer = inspector.polls();
         if (!answer) return;
-        asked.polls_at = Clock::now();
+        Duration pause{};
+        for (const PollRecord& poll : answer->polls)
+            pause += pause_per_ballot * std::ssize(poll.ballots);
+        asked.next_polls_at = Clock::now() + std::max(pause, history_interval);
         asked.commit_index = is_source ? status.commit_index : 0;
         asked.actions_version = actions_version;
         asked.has_armed = std::ranges::any_of(answer->polls, [](const PollRecord& poll) {
@@ -278,27 +290,42 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
     return Done{};
 }
 
-std::vector<StatusSample> Watch::samples() const {
+/// Discards the overdue responses, and returns one sample for each element of `pollers_`.
+std::vector<StatusSample> Watch::take_samples() {
     std::vector<StatusSample> all;
-    for (const Poller& poller : pollers_) {
-        StatusSample& sample = all.emplace_back(poller.last);
-        sample.age = Clock::now() - poller.heard_at;
-        if (poller.is_retired) sample = {};
-        if (sample.response &&
-            sample.age > overdue + (poller.is_polled_often ? fast_interval : slow_interval)) {
-            sample.response.reset();
-            sample.why_not = "no response from " + sample.endpoint + " for over 1 s";
+    const Clock::time_point now = Clock::now();
+    for (Poller& poller : pollers_) {
+        if (poller.last.response && now > poller.waiting_since.value_or(now) + overdue) {
+            poller.last.response.reset();
+            poller.last.why_not = "no response from " + poller.last.endpoint + " for over 1 s";
         }
+        StatusSample& sample = all.emplace_back(poller.last);
+        sample.age = now - poller.heard_at;
+        sample.is_idle = !poller.is_requested && !poller.waiting_since;
+        if (poller.is_retired) sample = {};
     }
     return all;
+}
+
+/// Returns the sample of the member that is to supply the votes and the registry, or null.
+const StatusSample* Watch::choose_source(const std::vector<StatusSample>& all) const {
+    return reads_only_first_ && all.front().response ? &all.front() : best_of(all, true);
+}
+
+void Watch::request_queries(const std::vector<StatusSample>& all) {
+    auto poller = pollers_.begin();
+    for (const bool selected :
+         schedule_.step(all, choose_source(all), history_.actions_version())) {
+        if (selected && !std::exchange(poller->is_requested, true)) poller->requested.notify_one();
+        ++poller;
+    }
 }
 
 /// Starts and stops `Poller` threads to match the group's members, and chooses the member that
 /// supplies the registry. `all` has one entry for each element of `pollers_`. The threads stay
 /// unchanged while no member responds.
 void Watch::assign_pollers(const std::vector<StatusSample>& all) {
-    const StatusSample* source =
-        reads_only_first_ && all.front().response ? &all.front() : best_of(all, true);
+    const StatusSample* source = choose_source(all);
     const StatusSample* best = best_of(all);
     if (best == nullptr && !shown_registry_) show_no_registry("Not loaded yet.");
     if (best == nullptr) return;
@@ -319,11 +346,8 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
         poller.is_source = &its == source;
         if (poller.is_source && !poller.reader.joinable())
             poller.reader = start(&Watch::poll_registry, poller);
-        const auto member = std::ranges::find(wanted, its.endpoint, &MemberInfo::endpoint);
         const bool is_first = &its == &all.front();
-        const bool is_wanted = member != wanted.end();
-        poller.is_polled_often =
-            is_first || &its == best || &its == source || (is_wanted && member->voter);
+        const bool is_wanted = std::ranges::count(wanted, its.endpoint, &MemberInfo::endpoint) > 0;
         // An endpoint that is not in the member list is still polled in two cases. If it responds,
         // the page warns about its member (the first poller's member needs no second poller). If it
         // does not respond, it is retried as long as no responding member has joined the group.
@@ -349,7 +373,8 @@ void Watch::compose() {
     const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
     const std::int64_t now_ms = since_1970 / 1ms;
     Lock lock(mutex_);
-    const std::vector<StatusSample> all = samples();
+    const std::vector<StatusSample> all = take_samples();
+    request_queries(all);
     assign_pollers(all);
     const std::string group = group_;
     const std::vector<std::string> warnings = history_.warnings(now_ms);

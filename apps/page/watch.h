@@ -6,11 +6,12 @@
 //
 // Each member is polled by its own thread, so that an unresponsive member delays no other query. A
 // further thread reads the registry from the member with the most recent state (normally the
-// leader), and another combines the results. The polling rate does not depend on how many browsers
-// read the Board.
+// leader). Another combines the results, and requests the queries that the Schedule selects. The
+// polling rate does not depend on how many browsers read the Board.
 #pragma once
 
 #include <chrono>
+#include <condition_variable>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -19,6 +20,7 @@
 #include "apps/page/board.h"
 #include "apps/page/history.h"
 #include "apps/page/present.h"
+#include "apps/page/schedule.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {
@@ -44,7 +46,10 @@ private:
         std::string endpoint;
         StatusSample last;
         Clock::time_point heard_at;
-        bool is_polled_often = true;  ///< true if polled at the short interval
+        bool is_requested = true;  ///< true if `thread` is to start another query
+        std::condition_variable_any requested;
+        /// While `thread` queries the member: since when it has waited for a response.
+        std::optional<Clock::time_point> waiting_since;
         /// True if the page takes the votes and the registry from this member, which has the most
         /// recent state among the responding members other than witnesses.
         bool is_source = false;
@@ -62,7 +67,7 @@ private:
         std::uint64_t commit_index = 0;
         std::uint64_t actions_version = 0;
         bool has_armed = false;
-        Clock::time_point polls_at;
+        Clock::time_point next_polls_at;
     };
 
     struct ShownRegistry {
@@ -86,7 +91,9 @@ private:
     void show_no_registry(const std::string& why);
     void show_switchovers(const std::string& data);
     void compose();
-    std::vector<StatusSample> samples() const;
+    std::vector<StatusSample> take_samples();
+    const StatusSample* choose_source(const std::vector<StatusSample>& all) const;
+    void request_queries(const std::vector<StatusSample>& all);
     void assign_pollers(const std::vector<StatusSample>& all);
     Result<std::unique_ptr<Inspector>> open(const std::string& endpoint);
 
@@ -96,6 +103,7 @@ private:
     Board& board_;
     // Used only by `composer_` once that thread has started:
     Present present_;
+    Schedule schedule_;
     std::uint64_t shown_history_ = 0;
 
     std::mutex mutex_;   ///< Guards the fields below. Never held during a query to a member.

@@ -1,10 +1,10 @@
 # Tests `quorate page` on real members, over HTTP and in Chromium, and the commands' terminal output. A test is skipped
-# if it lacks pytest, nginx, Selenium or Chromium.
+# if it lacks pytest, nginx, Selenium, Chromium or root.
 find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
-set(kinds data metrics server standby terminal)
+set(kinds data metrics network server standby terminal)
 if(NOT QUORATE_SANITIZE)
   list(APPEND kinds browser)  # under a sanitizer, the HTTP tests cover the same server code
 endif()

@@ -2,6 +2,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from network import Network
 from pair import Pair
 from plant import Plant
 from proxy import Nginx
@@ -12,6 +13,13 @@ def plant() -> Iterator[Plant]:
     plant = Plant()
     yield plant
     plant.end()
+
+
+@pytest.fixture(scope="module")
+def network() -> Iterator[Network]:
+    network = Network()
+    yield network
+    network.end()
 
 
 @pytest.fixture

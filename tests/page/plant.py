@@ -95,15 +95,17 @@ class Plant:
         self.processes: list["subprocess.Popen[bytes]"] = []
         self.members: dict[str, Member] = {}
 
-    def run(self, *arguments: str) -> "subprocess.Popen[bytes]":
-        self.processes.append(subprocess.Popen([QUORATE, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    def run(self, *arguments: str, prefix: tuple[str, ...] = ()) -> "subprocess.Popen[bytes]":
+        self.processes.append(subprocess.Popen([*prefix, QUORATE, *arguments],
+                                               stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         return self.processes[-1]
 
-    def start(self, names: list[str], *options: str, timing: tuple[str, ...] = CALM) -> list[Member]:
+    def start(self, names: list[str], *options: str, timing: tuple[str, ...] = CALM,
+              prefix: tuple[str, ...] = ()) -> list[Member]:
         for name in names:
             seeds = [f"--seed={member.endpoint}" for member in self.members.values()][:3]
             process = self.run("member", "--json", "--group", "plant.A", "--name", name, "--beacon", "off",
-                               "--clock", "monotonic", *timing, *seeds, *options)
+                               "--clock", "monotonic", *timing, *seeds, *options, prefix=prefix)
             self.members[name] = Member(process, name)
         return [self.members[name] for name in names]
 
