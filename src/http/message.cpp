@@ -69,6 +69,24 @@ std::string path_of(std::string_view target) {
     return path;
 }
 
+/// Removes the scheme and the authority from a target in absolute form (RFC 9112, 3.2.2), and
+/// returns the authority. Returns nullopt for any other target.
+std::optional<std::string_view> take_authority(std::string_view& target) {
+    const std::size_t colon = target.find("://");
+    const std::string scheme = colon == npos ? "" : lower_case(target.substr(0, colon));
+    if (scheme != "http" && scheme != "https") return std::nullopt;
+    target.remove_prefix(colon + 3);
+    const std::string_view authority = target.substr(0, target.find_first_of("/?"));
+    target.remove_prefix(authority.size());
+    if (!target.starts_with('/')) target = "/";
+    return authority;
+}
+
+/// Returns false if `authority` lacks a host, or has a user name (RFC 9110, 4.2.1 and 4.2.4).
+bool is_valid_authority(std::string_view authority) {
+    return !authority.empty() && authority.front() != ':' && authority.find('@') == npos;
+}
+
 const char* reason_of(unsigned status) {
     switch (status) {
         case 200:
@@ -128,7 +146,10 @@ std::optional<Request> parse_request(std::string_view head) {
     std::string_view line = take_line(head);
     if (line.empty()) line = take_line(head);
     request.method = take_until(line, ' ');
-    request.path = path_of(take_until(line, ' '));
+    std::string_view target = take_until(line, ' ');
+    const std::optional<std::string_view> authority = take_authority(target);
+    if (authority && !is_valid_authority(*authority)) return std::nullopt;
+    request.path = path_of(target);
     const bool is_1_1 = line == "HTTP/1.1";
     if (!is_token(request.method) || request.path.empty() || (!is_1_1 && line != "HTTP/1.0"))
         return std::nullopt;
@@ -146,6 +167,7 @@ std::optional<Request> parse_request(std::string_view head) {
         if (!value->empty()) *value += is_folded ? ' ' : ',';
         *value += support::trimmed(line);
     }
+    if (authority) request.fields["host"] = *authority;
     const bool has_body = request.fields.contains("transfer-encoding") ||
                           request.field("content-length").find_first_not_of('0') != npos;
     request.keep_alive = !has_body && !request.lists("connection", "close") &&

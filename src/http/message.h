@@ -13,7 +13,7 @@ struct Request {
     /// Percent-decoded, and without the query, repeated slashes or dot segments
     std::string path;
     /// The header fields, by lower-case name. The values of a repeated field are joined with
-    /// commas.
+    /// commas. The authority of an absolute URI in the request line replaces the field `host`.
     std::map<std::string, std::string> fields;
     /// True if the connection may be reused. False if the client wants to close it, or if the
     /// request has a body: the server parses no bodies, so it could not find the next request.

@@ -33,7 +33,8 @@ def exchange(port: int, request: str) -> tuple[bytes, bytes]:
 
 def test_serves_metrics_for_equivalent_forms_of_the_request_path(plant: Plant) -> None:
     port = start(plant)
-    for path in ("/metrics", "/metrics/", "//metrics?a=b", "/METRICS", "/metrics/%", "/%6detrics", "/../a/../metrics"):
+    for path in ("/metrics", "/metrics/", "//metrics?a=b", "/METRICS", "/metrics/%", "/%6detrics", "/../a/../metrics",
+                 "http://any.example:9100/metrics"):
         assert SAMPLE in exchange(port, f"GET {path} HTTP/1.1\r\nHost: any.example\r\n\r\n")[1], path
     assert SAMPLE in exchange(port, "GET /metrics HTTP/1.0\n\n")[1]
     assert b" 404 " in exchange(port, "GET / HTTP/1.1\r\n\r\n")[0]

@@ -168,6 +168,22 @@ def test_accepts_repeated_slashes_from_a_proxy(plant: Plant, ada: Member) -> Non
         assert client.recv(12) == b"HTTP/1.1 200"
 
 
+def test_accepts_an_absolute_uri_and_checks_its_host_instead_of_the_header(plant: Plant, ada: Member) -> None:
+    page = plant.page()
+    for target, host, status, content in [("http://localhost:8800/data?a=b", "other.example", 200, b'"headline"'),
+                                          ("HTTPS://[::1]/x/../data", "", 200, b'"headline"'),
+                                          ("http://localhost", "localhost", 200, b"<main>"),
+                                          ("http://localhost?theme=/data", "localhost", 200, b"<main>"),
+                                          ("/?from=http://other.example/data", "localhost", 200, b"<main>"),
+                                          ("http://other.example/data", "localhost", 403, b"other.example"),
+                                          ("http:///data", "localhost", 400, b""),
+                                          ("http://:80/data", "localhost", 400, b""),
+                                          ("http://localhost:1@other.example/data", "localhost", 400, b""),
+                                          ("ftp://localhost/data", "localhost", 404, b"")]:
+        response, body = page.request(target, Host=host)
+        assert response.status == status and content in body, target
+
+
 @needs_ipv6
 @pytest.mark.parametrize("host, reachable_at", [("[::1]", ["[::1]"]), ("localhost", ["[::1]", "127.0.0.1"]),
                                                 ("[::]", ["[::1]", "127.0.0.1"])])
