@@ -70,7 +70,7 @@ struct InspectedStatus {
     std::vector<TransferStatus> transfers = {};  ///< the transfers that the member is sending
     /// The file that authorizes the inspector's key, relative to the member's directory of authorized keys. Empty without keys.
     std::string key_file = {};
-    /// How many of the GroupStatus::size planned members are absent or silent. 0 in a leaderless group.
+    /// How many of the GroupStatus::size planned members are absent or silent. 0 in a leaderless group that states no size.
     std::uint32_t missing = 0;
     /// The absent, silent and refused members that the queried member has met since it started, sorted by name. There
     /// are more than `missing` if a surplus member was refused, or if it is unknown which of them a newcomer replaced.

@@ -224,7 +224,8 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
                                .adopts_size = settled->is_guess,
                                .has_default_name = options_.component.empty()};
     options.spec.size = settled->size;
-    options.member.join_only |= settled->is_guess && member.role != Role::observer;
+    options.member.join_only |=
+        settled->is_guess && member.role != Role::observer && spec.kind == Kind::coordinated;
     auto joined = group.impl_->join(std::move(options));
     if (!joined) return joined.error();
     return group;

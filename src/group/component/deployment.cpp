@@ -74,8 +74,9 @@ Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& memb
     if (!from_environment) return from_environment.error();
     // An observer founds nothing, so a size that it has not stated for this group cannot harm.
     const bool observes = member.role == Role::observer && spec.kind == Kind::coordinated;
-    if (*from_environment != 0) return SettledSize{*from_environment, observes};
-    if (observes || spec.kind == Kind::membership) return SettledSize{usual_size, observes};
+    const bool is_guess = observes || spec.kind == Kind::membership;
+    if (*from_environment != 0) return SettledSize{*from_environment, is_guess};
+    if (is_guess) return SettledSize{usual_size, true};
     const auto exposed = platform.listens_on_network(member);
     if (!exposed) return exposed.error();
     // A durable member replaces this size with the stored one when it loads its data.

@@ -22,7 +22,9 @@ Result<> check_trust(const MemberOptions& member, const Platform& platform);
 
 struct SettledSize {
     std::uint32_t size = 0;
-    bool is_guess = false;  ///< if true, the member must found nothing, and adopt its group's size
+    /// True if the size is not stated for this group. Unless the group is leaderless, the member
+    /// must then found nothing, and adopt its group's size.
+    bool is_guess = false;
 };
 /// Returns the size to start with, as GroupSpec::size describes, or bad_argument if there is none.
 Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& member,

@@ -108,7 +108,14 @@ void MissingMembers::on_heartbeat() {
 }
 
 wire::Attendance MissingMembers::attendance() const {
-    if (context_.is_leaderless()) return {};
+    const std::size_t size = context_.options.spec.size;
+    if (context_.is_leaderless()) {
+        // Such a group plans for a number of members only if it states its size.
+        if (context_.options.adopts_size) return {};
+        const auto listed = static_cast<std::size_t>(std::ranges::count_if(
+            group_.roster(), [](const MemberRecord& each) { return each.role != Role::observer; }));
+        return {static_cast<std::uint32_t>(size - std::min(size, listed))};
+    }
     std::multimap<std::string_view, std::string_view> present;  // endpoints by name
     std::map<Key, std::string> absent;                          // with the conflict
     std::string_view own_endpoint;
@@ -129,7 +136,6 @@ wire::Attendance MissingMembers::attendance() const {
             answers(context_, peers_, peer))
             present.emplace(peer.intro.name, peer.intro.endpoint);
     }
-    const std::size_t size = context_.options.spec.size;
     wire::Attendance result{static_cast<std::uint32_t>(size - std::min(size, present.size()))};
     for (const auto& [key, known] : known_) absent[key] = known.conflict;
     std::vector<wire::Absentee> namesakes;
