@@ -1,6 +1,7 @@
 #include "apps/page/history.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "apps/page/text.h"
@@ -18,7 +19,8 @@ std::int64_t in_us(Duration duration) {
     return duration.count() / 1000;
 }
 
-std::string why_elected(const ElectionRecord& election) {
+/// `is_first` is true if no earlier election of the group is known.
+std::string why_elected(const ElectionRecord& election, bool is_first) {
     const std::string before =
         election.previous_leader ? name_of(election.previous_leader_name, election.previous_leader)
                                  : "the leader";
@@ -32,14 +34,14 @@ std::string why_elected(const ElectionRecord& election) {
         case ElectionTrigger::transfer:
             return before + " transferred leadership";
         case ElectionTrigger::founding:
-            return "the group was founded";
+            return is_first ? "the group was founded" : "the group was founded again";
         case ElectionTrigger::unknown:
             break;
     }
     return "cause unknown";
 }
 
-Json describe_election(const ElectionRecord& election) {
+Json describe_election(const ElectionRecord& election, bool is_first) {
     const MemberId of = election.leader ? election.leader : election.previous_leader;
     return {{"key", of.hex() + '-' + std::to_string(election.term) + (election.leader ? "" : "-")},
             {"term", election.term},
@@ -47,9 +49,16 @@ Json describe_election(const ElectionRecord& election) {
             {"leader", id_or_null(election.leader)},
             {"leader_name", election.leader ? name_of(election.leader_name, election.leader) : ""},
             {"trigger", to_string(election.trigger)},
-            {"why", why_elected(election)},
+            {"why", why_elected(election, is_first)},
             {"began_ms", election.began_ns / ns_per_ms},
             {"took_us", in_us(election.took)}};
+}
+
+/// Returns how many yes votes the poll needs, or null if no member has reported its terms.
+Json needed_yes(const PollRecord& poll) {
+    if (poll.number == 0) return nullptr;
+    const bool is_majority = poll.kind == Voting::majority;
+    return std::max(poll.min_yes, is_majority ? poll.electorate / 2 + 1 : poll.electorate);
 }
 
 Json describe_poll(const PollRecord& poll, bool hides_topic) {
@@ -71,6 +80,7 @@ Json describe_poll(const PollRecord& poll, bool hides_topic) {
             {"yes", poll.yes_votes},
             {"no", poll.no_votes},
             {"electorate", poll.electorate},
+            {"needed", needed_yes(poll)},
             // The reason of a missed action concerns one member, and is shown beside that member.
             {"reason", poll.fate == ActionFate::missed ? "" : as_text(poll.reason)},
             {"ballots", std::move(ballots)}};
@@ -81,6 +91,10 @@ Json describe_poll(const PollRecord& poll, bool hides_topic) {
 auto progress_of(const PollRecord& poll) {
     return std::tuple(poll.outcome && poll.outcome != Outcome::lost, poll.outcome.has_value(),
                       !poll.topic.empty(), poll.yes_votes + poll.no_votes, poll.ballots.size());
+}
+
+std::string name_action(const PollRecord& action, bool hides_topic) {
+    return hides_topic ? "a timed action" : "the timed action \"" + as_text(action.topic, 40) + '"';
 }
 
 /// Returns the action's scheduled time if it uses a wall clock (realtime or tai), or else the time
@@ -96,10 +110,20 @@ std::int64_t moment_ms(const PollRecord& action) {
 ActionFate History::Poll::fate() const {
     for (const ActionFate fate :
          {ActionFate::missed, ActionFate::done, ActionFate::cancelled, ActionFate::armed}) {
-        const auto has_it = [fate](const auto& part) { return part.second.fate == fate; };
+        const auto has_it = [fate](const auto& part) {
+            return part.second.fate == fate && !part.second.is_lost();
+        };
         if (std::ranges::any_of(parts, has_it)) return fate;
     }
     return ActionFate::none;
+}
+
+std::string_view History::Poll::state() const {
+    const ActionFate others = fate();
+    const bool has_lost =
+        std::ranges::any_of(parts, [](const auto& part) { return part.second.is_lost(); });
+    const bool is_lost = has_lost && (others == ActionFate::none || others == ActionFate::done);
+    return is_lost ? "lost" : to_string(others);
 }
 
 void History::take(const InspectedElections& response) {
@@ -132,18 +156,8 @@ void History::take(const InspectedPolls& response, bool is_latest) {
                                     record.fate, record.lateness, as_text(record.reason)};
         if (record.outcome == Outcome::yes) agreed.emplace_back(record.poll, record.fate);
     }
-    if (is_latest) {
-        if (std::exchange(agreed_, agreed) != agreed) ++actions_version_;
-        // `response` is from the member with the most recent state. A pending poll that it does not
-        // list was lost with the members that knew it, so mark that poll as lost.
-        for (auto& [id, known] : polls_) {
-            if (std::ranges::count(response.polls, id, &PollRecord::poll) > 0) continue;
-            if (!known.record.outcome) known.record.outcome = Outcome::lost;
-            std::erase_if(known.parts, [](const auto& part) {
-                return part.second.open || part.second.fate == ActionFate::armed;
-            });
-        }
-    }
+    if (is_latest && std::exchange(agreed_, agreed) != agreed) ++actions_version_;
+    note_unlisted(response, is_latest);
     for (const Subject subject : {Subject::value, Subject::action}) {
         const std::vector<const Poll*> all = polls_about(subject);
         for (std::size_t i = shown_polls; i < all.size(); ++i) {
@@ -153,11 +167,57 @@ void History::take(const InspectedPolls& response, bool is_latest) {
     ++version_;
 }
 
+/// Settles the known polls that `response` does not list.
+void History::note_unlisted(const InspectedPolls& response, bool is_latest) {
+    for (auto& [id, known] : polls_) {
+        if (std::ranges::count(response.polls, id, &PollRecord::poll) > 0) continue;
+        // An open poll that the member with the most recent state does not list was lost with the
+        // members that knew it.
+        if (is_latest && !known.record.outcome) known.record.outcome = Outcome::lost;
+        const auto part = known.parts.find(response.id);
+        if (part == known.parts.end()) continue;
+        // A member whose list is full has only overwritten its record, perhaps of a success.
+        const bool is_armed = part->second.fate == ActionFate::armed;
+        part->second.has_forgotten = is_armed;
+        if (part->second.open || (is_armed && response.polls.size() >= kept_polls))
+            known.parts.erase(part);
+    }
+}
+
+void History::observe(const std::vector<StatusSample>& samples, std::int64_t now_ms) {
+    const StatusSample* best = best_of(samples);
+    if (timeline_.observe(best ? &best->response->status : nullptr, now_ms)) ++version_;
+    for (auto& [id, poll] : polls_) {
+        if (poll.is_pending()) poll.pending_ms = now_ms;
+    }
+    if (best == nullptr) return;
+    std::set<MemberId> present;
+    for (const MemberInfo& member : best->response->status.members) {
+        if (member.alive) present.insert(member.id);
+    }
+    for (const StatusSample& each : samples) {
+        if (each.response) present.insert(each.response->status.id);
+    }
+    for (auto& [id, poll] : polls_) {
+        for (auto& [member, part] : poll.parts) {
+            const bool is_absent = !present.contains(member);
+            if (std::exchange(part.is_absent, is_absent) != is_absent) ++version_;
+        }
+    }
+}
+
+bool History::has_had_leader() const {
+    return std::ranges::any_of(elections_, [](const auto& each) {
+        return each.second.record.leader || each.second.record.previous_leader;
+    });
+}
+
 bool History::awaits(MemberId member) const {
     return std::ranges::any_of(polls_, [member](const auto& each) {
         const Poll& poll = each.second;
         const auto part = poll.parts.find(member);
         if (part == poll.parts.end()) return false;
+        if (part->second.has_forgotten) return false;
         if (part->second.open) return poll.record.outcome == Outcome::yes;
         return part->second.fate == ActionFate::armed && poll.fate() != ActionFate::armed;
     });
@@ -171,8 +231,7 @@ std::vector<const History::Poll*> History::polls_about(Subject subject) const {
     std::ranges::sort(all, std::greater(), [](const Poll* poll) {
         // Pending polls sort first, so that take() does not discard them in favour of newer,
         // finished polls when it trims the list.
-        const bool under_way = !poll->record.outcome || poll->fate() == ActionFate::armed;
-        return std::tuple(under_way, poll->record.opened_ns, poll->record.number);
+        return std::tuple(poll->is_pending(), poll->record.opened_ns, poll->record.number);
     });
     return all;
 }
@@ -189,15 +248,21 @@ std::vector<const ElectionRecord*> History::elections() const {
 
 Json History::describe() const {
     Json all{{"elections", Json::array()}, {"votes", Json::array()}, {"actions", Json::array()}};
-    for (const ElectionRecord* election : elections()) {
-        all["elections"].push_back(describe_election(*election));
+    const std::vector<const ElectionRecord*> records = elections();
+    const auto is_won = [](const ElectionRecord* each) { return static_cast<bool>(each->leader); };
+    for (auto each = records.begin(); each != records.end(); ++each) {
+        all["elections"].push_back(
+            describe_election(**each, std::none_of(std::next(each), records.end(), is_won)));
     }
+    all["timeline"] = timeline_.describe(records);
     for (const Poll* vote : polls_about(Subject::value)) {
         all["votes"].push_back(describe_poll(vote->record, hides_topics_));
     }
     for (const Poll* poll : polls_about(Subject::action)) {
         Json action = describe_poll(poll->record, hides_topics_);
-        action["state"] = to_string(poll->fate());
+        action["state"] = poll->state();
+        action["clock"] = to_string(poll->record.clock);
+        action["due_ms"] = poll->record.at.count() / ns_per_ms;
         action["tolerance_us"] = in_us(poll->record.tolerance);
         action["members"] = Json::array();
         for (const auto& [id, part] : poll->parts) {
@@ -205,7 +270,7 @@ Json History::describe() const {
             action["members"].push_back(
                 {{"id", id.hex()},
                  {"name", part.name},
-                 {"fate", to_string(part.fate)},
+                 {"fate", part.is_lost() ? "lost" : to_string(part.fate)},
                  {"lateness_us", part.lateness ? Json(in_us(*part.lateness)) : Json()},
                  {"reason", part.reason}});
         }
@@ -226,31 +291,47 @@ std::vector<std::string> History::warnings(std::int64_t now_ms) const {
             "The leader timed out " + std::to_string(unheard) +
             " times in the last ten minutes. The network or a machine may be overloaded.");
     }
-    // Of the finished actions, warn only about the one that was requested last.
+    add_action_warnings(now_ms, sentences);
+    return sentences;
+}
+
+/// Adds a warning about the latest missed action, and one about the latest lost action, which no
+/// later success removes. A warning about clocks concerns only the latest action.
+void History::add_action_warnings(std::int64_t now_ms, std::vector<std::string>& warnings) const {
+    std::string missed;
+    std::string lost;
+    bool is_latest = true;
     for (const Poll* poll : polls_about(Subject::action)) {
-        if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
-        if (moment_ms(poll->record) < now_ms - warning_window_ms) break;
-        const std::string action =
-            hides_topics_ ? "a timed action"
-                          : "the timed action \"" + as_text(poll->record.topic, 40) + '"';
+        const std::int64_t ended_ms = poll->pending_ms.value_or(moment_ms(poll->record));
+        if (poll->is_pending() || ended_ms < now_ms - warning_window_ms) continue;
+        const std::string action = name_action(poll->record, hides_topics_);
         std::vector<std::string> late;
+        std::vector<std::string> gone;
         for (const auto& [id, part] : poll->parts) {
             if (part.fate == ActionFate::missed) late.push_back(part.name);
+            if (part.is_lost() && poll->fate() != ActionFate::cancelled) gone.push_back(part.name);
         }
-        if (!late.empty()) sentences.push_back(some_of(late) + " missed " + action + '.');
+        std::ranges::sort(late);
+        std::ranges::sort(gone);
+        if (missed.empty() && !late.empty()) missed = some_of(late) + " missed " + action + '.';
+        if (lost.empty() && !gone.empty())
+            lost = some_of(gone) + " lost " + action + " by leaving or restarting.";
+        if (lost.empty() && poll->record.outcome == Outcome::lost)
+            lost = "The open vote on " + action + " was lost.";
+        if (!std::exchange(is_latest, false)) continue;
         std::vector<std::string> off;
         for (const PollBallot& ballot : poll->record.ballots) {
             if (ballot.answer != PollAnswer::unsynchronised) continue;
             off.push_back(name_of(ballot.voter_name, ballot.voter));
         }
         if (!off.empty()) {
-            sentences.push_back(some_of(off) + " automatically voted no on " + action +
-                                ": the clock error is unknown or exceeds the tolerance, or the "
-                                "action uses a different clock.");
+            warnings.push_back(some_of(off) + " automatically voted no on " + action +
+                               ": the clock error is unknown or exceeds the tolerance, or the "
+                               "action uses a different clock.");
         }
-        break;
     }
-    return sentences;
+    if (!missed.empty()) warnings.push_back(missed);
+    if (!lost.empty()) warnings.push_back(lost);
 }
 
 }  // namespace quorate::apps::page

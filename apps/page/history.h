@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "apps/common/event_output.h"
+#include "apps/page/sample.h"
+#include "apps/page/timeline.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {
@@ -22,7 +24,11 @@ public:
     void take(const InspectedElections& response);
     /// Merges one member's polls. `is_latest` is true if that member has the most recent state.
     void take(const InspectedPolls& response, bool is_latest);
+    /// Takes the members' current statuses, which show the leader and the absent members.
+    void observe(const std::vector<StatusSample>& samples, std::int64_t now_ms);
 
+    /// Returns true if a member has reported that the group once had a leader.
+    bool has_had_leader() const;
     /// Returns a counter that increases whenever the list of agreed timed actions or the state of
     /// one of them changes. Every member may then have new data to report.
     std::uint64_t actions_version() const { return actions_version_; }
@@ -33,11 +39,11 @@ public:
     /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
 
-    /// Returns the fields `elections`, `votes` and `actions` of /data. Each is sorted newest first,
-    /// except that pending polls precede finished ones.
+    /// Returns the fields `elections`, `timeline`, `votes` and `actions` of /data. Each is sorted
+    /// newest first, except that pending polls precede finished ones.
     Json describe() const;
-    /// Returns warnings about repeated leader timeouts and about problems with the latest finished
-    /// timed action, in the ten minutes before `now_ms` (CLOCK_REALTIME).
+    /// Returns warnings about repeated leader timeouts and about failed timed actions,
+    /// in the ten minutes before `now_ms` (CLOCK_REALTIME).
     std::vector<std::string> warnings(std::int64_t now_ms) const;
 
 private:
@@ -54,21 +60,34 @@ private:
         ActionFate fate = ActionFate::none;
         std::optional<Duration> lateness;
         std::string reason;
+        bool is_absent = false;      ///< true while the member neither responds nor is in the group
+        bool has_forgotten = false;  ///< true if it has restarted without its record of the action
+        /// Returns true if the member waited for the action, and cannot report its outcome.
+        bool is_lost() const { return fate == ActionFate::armed && (is_absent || has_forgotten); }
     };
     struct Poll {
         PollRecord record;
         std::map<MemberId, Part> parts;
-        /// Returns the action's overall result, which is `missed` if any member missed it.
+        /// The latest time at which the page saw the poll pending; empty if it never did.
+        std::optional<std::int64_t> pending_ms = {};
+
+        /// Returns the overall result of the parts that are not lost: `missed` if any missed it.
         ActionFate fate() const;
+        bool is_pending() const { return !record.outcome || fate() == ActionFate::armed; }
+        /// Returns the field `state` of an action, which also accounts for the lost parts.
+        std::string_view state() const;
     };
     /// Returns the votes or the actions: pending polls first, then newest first.
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
+    void note_unlisted(const InspectedPolls& response, bool is_latest);
+    void add_action_warnings(std::int64_t now_ms, std::vector<std::string>& warnings) const;
 
     bool hides_topics_;
     /// The best record of each election. The key is the winner (or the previous leader if there is
     /// no winner), the term and the outcome.
     std::map<std::tuple<MemberId, std::uint64_t, ElectionOutcome>, Election> elections_;
+    Timeline timeline_;
     std::map<PollId, Poll> polls_;
     /// The agreed actions, as reported by the member with the most recent state.
     std::vector<std::pair<PollId, ActionFate>> agreed_;

@@ -44,6 +44,14 @@ struct View {
         }
         return all;
     }
+    /// Returns true if the member with the status `own` runs outside the formed group. That it is
+    /// not listed does not suffice, because `own` may be its last response before it left.
+    bool is_apart(const GroupStatus& own) const {
+        const auto reporter = std::ranges::find(own.members, status.id, &MemberInfo::id);
+        const bool is_cut_off = (reporter == own.members.end() || !reporter->alive) &&
+                                std::ranges::count(status.members, own.id, &MemberInfo::id) == 0;
+        return is_formed() && own.id != status.id && (own.state == State::outside || is_cut_off);
+    }
     /// Returns the error from querying `member`, or an empty string if it responded or was not
     /// queried.
     std::string why_no_answer(const MemberInfo& member) const {
@@ -79,10 +87,17 @@ std::string with_verb(const std::vector<std::string>& names, const char* one, co
 void find_outages(const View& view, bool was_formed, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!view.is_formed()) {
+        const std::string majority =
+            "a majority of its " + std::to_string(status.size) + " members";
+        if (was_formed) {
+            return findings.critical("No quorum",
+                                     "The group has lost its quorum, so it cannot make decisions. "
+                                     "It resumes once " +
+                                         majority + " can reach each other.");
+        }
         return findings.critical(
-            was_formed ? "No quorum" : "No group yet",
-            "No responding member has joined the group. Founding it needs a majority of its " +
-                std::to_string(status.size) + " members.");
+            "No group yet",
+            "No responding member has joined the group. Founding it needs " + majority + '.');
     }
     if (!view.is_coordinated()) return;
     if (!status.quorum) {
@@ -106,11 +121,11 @@ void find_outages(const View& view, bool was_formed, Findings& findings) {
     }
 }
 
-void find_absent_members(const View& view, const std::vector<Present::Gone>& gone,
-                         std::size_t missing, Findings& findings) {
+void find_absent_members(const View& view, std::span<const Roster::Entry> gone, std::size_t missing,
+                         Findings& findings) {
     std::vector<std::string> names;
     names.reserve(gone.size());
-    for (const Present::Gone& each : gone) names.push_back(as_text(each.member.name));
+    for (const Roster::Entry& each : gone) names.push_back(as_text(each.member.name));
     if (!names.empty())
         findings.warning(with_verb(names, "is", "are") + " no longer in the group.");
     if (view.is_formed() && missing > gone.size()) {
@@ -151,9 +166,7 @@ void find_member_problems(const View& view, Findings& findings) {
     for (const StatusSample* sample : view.responding()) {
         const InspectedStatus* each = sample->response.get();
         const GroupStatus& its = each->status;
-        if (view.is_formed() && its.state == State::outside) {
-            outside.push_back(as_text(each->name));
-        }
+        if (view.is_apart(its)) outside.push_back(as_text(each->name));
         if (its.disk_full) full.push_back(as_text(each->name));
         if (its.disk_stalled) stalled.push_back(as_text(each->name));
         if (is_clock_off(its)) wrong_clocks.push_back(as_text(each->name));
@@ -245,7 +258,9 @@ void find_risks(const View& view, bool has_actor, Findings& findings) {
         findings.warning("The leader does not hold the lease, so it must not act.");
 }
 
-Json describe_member(const MemberInfo& member, const char* condition, bool leads, bool hides_data) {
+Json describe_member(const Roster::Entry& entry, const char* condition, bool leads,
+                     bool hides_data) {
+    const MemberInfo& member = entry.member;
     Json properties = Json::array();
     for (const Property& each : member.properties) {
         if (hides_data && each.name != support::tie_breaker_property &&
@@ -260,24 +275,11 @@ Json describe_member(const MemberInfo& member, const char* condition, bool leads
             {"voter", member.voter},
             {"leader", leads},
             {"condition", condition},
+            {"gone_ms", entry.lost_ms ? Json(*entry.lost_ms) : Json()},
             {"properties", std::move(properties)}};
 }
 
 }  // namespace
-
-void Present::remember(const std::vector<MemberInfo>& members, std::size_t missing,
-                       std::int64_t now_ms) {
-    for (const MemberInfo& before : members_) {
-        if (before.role == Role::observer) continue;
-        if (std::ranges::count(members, before.id, &MemberInfo::id) > 0) continue;
-        gone_.push_back({before, now_ms});
-    }
-    std::erase_if(gone_, [&members](const Gone& each) {
-        return std::ranges::count(members, each.member.name, &MemberInfo::name) > 0;
-    });
-    while (gone_.size() > missing) gone_.erase(gone_.begin());
-    members_ = members;
-}
 
 /// Returns the assessment of a standby group, or nullopt for any other group.
 std::optional<standby::Assessment> Present::assess(const GroupStatus& status, bool is_complete) {
@@ -302,7 +304,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
     Findings findings;
     Json members = Json::array();
     if (best == nullptr) {
-        if (samples.empty() || (members_.empty() && samples.front().why_not.empty())) {
+        if (samples.empty() || (roster_.members().empty() && samples.front().why_not.empty())) {
             findings.add("unknown", "Looking for the group", "No member has responded yet.");
         } else {
             findings.critical("No member responds",
@@ -311,23 +313,27 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             const std::string& why = samples.front().why_not;
             if (!why.empty()) findings.critical("", as_text(why, max_message_length));
         }
-        for (const MemberInfo& each : members_) {
-            members.push_back(describe_member(each, "unknown", false, hides_data_));
+        roster_.lose_all(now_ms);
+        for (const auto entries : {std::span(roster_.members()), roster_.gone()}) {
+            for (const Roster::Entry& each : entries)
+                members.push_back(describe_member(each, "unknown", false, hides_data_));
         }
     } else {
         const View view{samples, best->response->status};
         const GroupStatus& status = view.status;
-        const std::vector<MemberInfo> all = view.members();
-        std::size_t in = 0;
+        const auto is_reachable = [&view](const MemberInfo& member) {
+            return view.why_no_answer(member).empty();
+        };
+        roster_.update(view.members(), status.size, is_reachable, now_ms);
         std::size_t alive = 0;
-        for (const MemberInfo& each : all) {
-            in += each.role != Role::observer;
+        for (const Roster::Entry& entry : roster_.members()) {
+            const MemberInfo& each = entry.member;
             alive += each.role != Role::observer && each.alive;
             const bool leads = each.id == status.leader;
-            const char* heard = view.why_no_answer(each).empty() ? "well" : "unreachable";
+            const char* heard = is_reachable(each) ? "well" : "unreachable";
             const char* formed = each.alive ? heard : "silent";
             members.push_back(
-                describe_member(each, view.is_formed() ? formed : "waiting", leads, hides_data_));
+                describe_member(entry, view.is_formed() ? formed : "waiting", leads, hides_data_));
             add_program_of(each, status, members.back());
             if (const StatusSample* own = view.answer_of(each.id);
                 own != nullptr && own->response->status.clock_offset)
@@ -338,11 +344,12 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         }
         was_formed_ |= view.is_formed();
         coordinated_ = view.is_coordinated();
-        const std::size_t missing = coordinated_ && in < status.size ? status.size - in : 0;
-        remember(all, missing, now_ms);
-        for (const Gone& each : gone_) {
-            members.push_back(describe_member(each.member, "gone", false, hides_data_));
-            members.back()["gone_ms"] = each.since_ms;
+        // A leaderless group need not state a size, so its vacancies alone are no problem.
+        const std::size_t missing =
+            coordinated_ ? roster_.vacancies()
+                         : std::max<std::size_t>(best->response->missing, roster_.gone().size());
+        for (const Roster::Entry& each : roster_.gone()) {
+            members.push_back(describe_member(each, "gone", false, hides_data_));
             add_program_of(each.member, status, members.back());
         }
         const auto programs = assess(status, view.is_formed() && missing == 0);
@@ -350,7 +357,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         if (programs) find_program_outage(*programs, findings);
         find_outages(view, was_formed_ || programs, findings);
         if (programs) find_program_warnings(*programs, status, findings);
-        find_absent_members(view, gone_, missing, findings);
+        find_absent_members(view, roster_.gone(), missing, findings);
         find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
         paths_.describe(view.responding(), now_ms, now, findings);
@@ -374,6 +381,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
                     {"quorum", status.quorum},
                     {"size", status.size},
                     {"alive", alive},
+                    {"short", coordinated_ ? alive < status.size : missing > 0},
                     {"may_fail", status.may_fail}});
     }
     now["coordinated"] = coordinated_;

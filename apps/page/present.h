@@ -9,6 +9,7 @@
 
 #include "apps/common/event_output.h"
 #include "apps/page/network_paths.h"
+#include "apps/page/roster.h"
 #include "apps/page/sample.h"
 #include "standby/program_status.h"
 
@@ -28,19 +29,16 @@ public:
     /// Sets whether the registry holds a history of switch-overs. That marks a standby group even
     /// if none of its members runs a program.
     void set_has_switchovers(bool has) { has_switchovers_ = has; }
-
-    struct Gone {
-        MemberInfo member;
-        std::int64_t since_ms = 0;
-    };
+    /// Records that the group has run, although it may have ended before the first describe().
+    void note_former_leader() { was_formed_ = true; }
+    /// Returns true if the last describe() listed a member at `endpoint`, even a departed one.
+    bool knows(const std::string& endpoint) const { return roster_.has_endpoint(endpoint); }
 
 private:
-    void remember(const std::vector<MemberInfo>& members, std::size_t missing, std::int64_t now_ms);
     std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
 
     bool hides_data_;
-    std::vector<MemberInfo> members_;  ///< the group's members when a member last responded
-    std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
+    Roster roster_;
     NetworkPaths paths_;
     bool coordinated_ = true;
     bool was_formed_ = false;

@@ -6,9 +6,7 @@
 #include <utility>
 
 #include "apps/common/option_words.h"
-#include "apps/page/excerpt.h"
-#include "apps/page/programs.h"
-#include "apps/page/text.h"
+#include "apps/page/listeners.h"
 
 namespace quorate::apps::page {
 
@@ -30,26 +28,29 @@ constexpr Duration overdue = 1s;
 /// reports them.
 constexpr std::size_t max_pollers = 128;
 
+/// Converts the times of actions from CLOCK_MONOTONIC to CLOCK_REALTIME if the member at `endpoint`
+/// runs on this host. The offset between these clocks is unknown for any other host.
+void convert_due_times(const std::string& endpoint, std::vector<PollRecord>& polls) {
+    const std::size_t host = endpoint.rfind('/') + 1;
+    if (!is_loopback(endpoint.substr(host, endpoint.rfind(':') - host))) return;
+    const Duration offset = std::chrono::system_clock::now().time_since_epoch() -
+                            std::chrono::steady_clock::now().time_since_epoch();
+    for (PollRecord& poll : polls) {
+        if (poll.clock != ActionClock::monotonic || poll.at > Duration::max() / 2) continue;
+        poll.clock = ActionClock::realtime;
+        poll.at += offset;
+    }
+}
+
+}  // namespace
+
 /// Sleeps for `time` or until a stop is requested. Returns false if a stop was requested.
-bool rest(const std::stop_token& stop, Duration time) {
+bool Watch::rest(const std::stop_token& stop, Duration time) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
     std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
     return !stop.stop_requested();
 }
-
-/// Returns the reason why the member in `source` has no registry to read, or null if it has one. A
-/// null `source` means that only witnesses respond.
-const char* find_why_no_registry(const StatusSample* source) {
-    if (source == nullptr)
-        return "Only witnesses are responding, and they do not store the registry.";
-    const GroupStatus& status = source->response->status;
-    if (status.state == State::outside)
-        return "No registry is available until a responding member has joined the group.";
-    return status.incarnation ? nullptr : "A leaderless group (kind membership) has no registry.";
-}
-
-}  // namespace
 
 Watch::Watch(InspectorOptions first, Board& board, bool shows_data)
     : first_(std::move(first)),
@@ -188,8 +189,9 @@ void Watch::ask_history(Inspector& inspector, const Poller& poller, const GroupS
         lock.unlock();
     }
     if (has_news && Clock::now() >= asked.next_polls_at) {
-        const auto answer = inspector.polls();
+        auto answer = inspector.polls();
         if (!answer) return;
+        convert_due_times(status.endpoint, answer->polls);
         Duration pause{};
         for (const PollRecord& poll : answer->polls)
             pause += pause_per_ballot * std::ssize(poll.ballots);
@@ -202,92 +204,6 @@ void Watch::ask_history(Inspector& inspector, const Poller& poller, const GroupS
         lock.lock();
         history_.take(*answer, is_source);
     }
-}
-
-/// Shows the message `why` instead of the registry. The caller must hold mutex_.
-void Watch::show_no_registry(const std::string& why) {
-    shown_registry_.reset();
-    board_.show("registry", {{"registry", {{"nodes", Json::array()}, {"problem", why}}}});
-}
-
-/// Shows the history that is encoded in `data`. It remains while the registry is unavailable,
-/// because operators need it most during an outage. The caller must hold mutex_.
-void Watch::show_switchovers(const std::string& data) {
-    const standby::Switchovers history = standby::decode_switchovers(data);
-    has_switchovers_ = !history.empty();
-    board_.show("switchovers", {{"switchovers", describe_switchovers(history)}});
-}
-
-void Watch::poll_registry(const std::stop_token& stop, Poller& poller) {
-    std::unique_ptr<Inspector> inspector;
-    bool has_failed = false;
-    for (Duration pause{}; rest(stop, pause);) {
-        pause = history_interval;
-        Lock lock(mutex_);
-        const StatusSample source = poller.is_source ? poller.last : StatusSample{};
-        const std::optional<ShownRegistry> shown = shown_registry_;
-        lock.unlock();
-        if (!source.response || !source.response->status.incarnation) {
-            inspector.reset();
-            has_failed = false;
-            continue;
-        }
-        const GroupStatus& status = source.response->status;
-        if (shown && shown->seen_at == std::pair(status.id, status.commit_index)) continue;
-        const auto began = Clock::now();
-        if (const Result<> read = read_registry(stop, poller, source, inspector)) {
-            has_failed = false;
-            // Pause in proportion to the read time, so that a large, busy registry is read less
-            // often.
-            pause = std::clamp<Duration>(10 * (Clock::now() - began), history_interval, 3s);
-        } else {
-            inspector.reset();
-            lock.lock();
-            reads_only_first_ |= read.error().code == ErrorCode::no_access;
-            // Ignore the first failure: the member may have died, and another member will then
-            // supply the registry.
-            if (!std::exchange(has_failed, true) || !poller.is_source) continue;
-            show_no_registry("Cannot read the registry: " +
-                             as_text(translate_option_names(read.error().message), 400));
-        }
-    }
-}
-
-/// Reads the registry from the member in `source` and publishes it, unless the page already shows
-/// that version.
-Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
-                              const StatusSample& source, std::unique_ptr<Inspector>& inspector) {
-    if (!inspector || inspector->endpoint() != source.endpoint) {
-        auto opened = open(source.endpoint);
-        if (!opened) return opened.error();
-        inspector = std::move(*opened);
-    }
-    const auto root = inspector->registry("/");
-    if (!root) return root.error();
-    const GroupStatus& status = source.response->status;
-    ShownRegistry found{{status.incarnation, root->changed_at}, {status.id, status.commit_index}};
-    Lock lock(mutex_);
-    if (shown_registry_ && shown_registry_->state == found.state) {
-        shown_registry_ = found;
-        return Done{};
-    }
-    lock.unlock();
-    auto excerpt =
-        read_excerpt(*inspector, hides_data_, [&stop] { return !stop.stop_requested(); });
-    if (!excerpt) return excerpt.error();
-    // The excerpt truncates data, and may omit this node.
-    const auto history = inspector->registry(standby::switchovers_path);
-    if (!history) return history.error();
-    lock.lock();
-    // If another member was chosen to supply the registry during this read, discard the result,
-    // because that member may already have supplied a newer version.
-    if (!poller.is_source) return Done{};
-    found.state.second = excerpt->changed_at;
-    shown_registry_ = found;
-    show_switchovers(history->nodes.empty() ? "" : history->nodes.front().data);
-    board_.show("registry",
-                {{"registry", {{"nodes", std::move(excerpt->nodes)}, {"problem", nullptr}}}});
-    return Done{};
 }
 
 /// Discards the overdue responses, and returns one sample for each element of `pollers_`.
@@ -350,9 +266,11 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
         const bool is_wanted = std::ranges::count(wanted, its.endpoint, &MemberInfo::endpoint) > 0;
         // An endpoint that is not in the member list is still polled in two cases. If it responds,
         // the page warns about its member (the first poller's member needs no second poller). If it
-        // does not respond, it is retried as long as no responding member has joined the group.
+        // does not respond, it is retried as long as no responding member has joined the group, or
+        // its member has not been replaced: that member may return in a separate group.
         const bool is_of_interest =
-            its.response ? its.response->status.id != at_first : status.state == State::outside;
+            its.response ? its.response->status.id != at_first
+                         : status.state == State::outside || present_.knows(its.endpoint);
         if (!is_first && !is_wanted && !is_of_interest) {
             poller.is_retired = true;
             poller.thread.request_stop();
@@ -376,6 +294,8 @@ void Watch::compose() {
     const std::vector<StatusSample> all = take_samples();
     request_queries(all);
     assign_pollers(all);
+    history_.observe(all, now_ms);
+    if (history_.has_had_leader()) present_.note_former_leader();
     const std::string group = group_;
     const std::vector<std::string> warnings = history_.warnings(now_ms);
     present_.set_has_switchovers(has_switchovers_);

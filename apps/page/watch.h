@@ -78,6 +78,7 @@ private:
     };
 
     using Task = void (Watch::*)(const std::stop_token&, Poller&);
+    static bool rest(const std::stop_token& stop, Duration time);
     std::jthread start(Task task, Poller& poller);
     void add_poller(const std::string& endpoint);
     void poll_status(const std::stop_token& stop, Poller& poller);
@@ -88,6 +89,7 @@ private:
     void poll_registry(const std::stop_token& stop, Poller& poller);
     Result<> read_registry(const std::stop_token& stop, const Poller& poller,
                            const StatusSample& source, std::unique_ptr<Inspector>& inspector);
+    static const char* find_why_no_registry(const StatusSample* source);
     void show_no_registry(const std::string& why);
     void show_switchovers(const std::string& data);
     void compose();

@@ -6,13 +6,15 @@ if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
 endif()
 set(kinds data metrics network server standby terminal)
 if(NOT QUORATE_SANITIZE)
-  list(APPEND kinds browser)  # under a sanitizer, the HTTP tests cover the same server code
+  list(APPEND kinds browser failures partition)  # under a sanitizer, the HTTP tests cover the same server code
 endif()
+set(environment QUORATE=$<TARGET_FILE:quorate_cli> QUORATE_HAS_ZLIB=$<BOOL:${QUORATE_ZLIB_FOUND}>
+                PYTHONPATH=${PROJECT_BINARY_DIR}/python)  # the holders of a budget use the Python package
 foreach(kind IN LISTS kinds)
   add_test(NAME Page.${kind} COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -s -p no:cacheprovider --tb=short test_${kind}.py
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   # 5 is pytest's status where a whole file is skipped.
   set_tests_properties(Page.${kind} PROPERTIES TIMEOUT 600 LABELS page PROCESSORS 2 SKIP_RETURN_CODE 5
                        SKIP_REGULAR_EXPRESSION "No module named pytest"
-                       ENVIRONMENT "QUORATE=$<TARGET_FILE:quorate_cli>;QUORATE_HAS_ZLIB=$<BOOL:${QUORATE_ZLIB_FOUND}>")
+                       ENVIRONMENT "${environment}")
 endforeach()

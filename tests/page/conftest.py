@@ -1,5 +1,6 @@
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from network import Network
@@ -20,6 +21,24 @@ def network() -> Iterator[Network]:
     network = Network()
     yield network
     network.end()
+
+
+@pytest.fixture(scope="module")
+def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+    from browser import Browser  # only the tests that use it need Selenium
+    browser = Browser(str(tmp_path_factory.mktemp("profile")))
+    yield browser
+    browser.driver.quit()
+
+
+@pytest.fixture
+def browser(chromium: Any, plant: Plant) -> Iterator[Any]:
+    """Yields the browser, and then fails the test if it logged a script error or Content Security Policy violation."""
+    chromium.resize(1366, 768)
+    yield chromium
+    chromium.driver.get("about:blank")
+    assert [line for line in chromium.driver.get_log("browser")
+            if line["source"] != "network" and not line["message"].startswith("chrome://")] == []
 
 
 @pytest.fixture

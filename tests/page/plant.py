@@ -104,13 +104,19 @@ class Plant:
               prefix: tuple[str, ...] = ()) -> list[Member]:
         for name in names:
             seeds = [f"--seed={member.endpoint}" for member in self.members.values()][:3]
+            clock = () if "--clock" in options else ("--clock", "monotonic")
             process = self.run("member", "--json", "--group", "plant.A", "--name", name, "--beacon", "off",
-                               "--clock", "monotonic", *timing, *seeds, *options, prefix=prefix)
+                               *clock, *timing, *seeds, *options, prefix=prefix)
             self.members[name] = Member(process, name)
         return [self.members[name] for name in names]
 
     def kill(self, name: str) -> None:
         self.members.pop(name).process.kill()
+
+    def restart(self, member: Member, *options: str, timing: tuple[str, ...] = CALM) -> Member:
+        """Starts a new process with the name and the endpoint of `member`, which must have been killed or stopped."""
+        member.process.wait(PATIENCE)
+        return self.start([member.name], "--listen", member.endpoint, *options, timing=timing)[0]
 
     def page(self, *options: str) -> Page:
         """Starts `quorate page`. Without options, it connects to the first member."""

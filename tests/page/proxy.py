@@ -31,8 +31,13 @@ class Nginx(Site):
         self.process: "subprocess.Popen[bytes] | None" = None
         super().__init__(f"127.0.0.1:{self.port}")
 
-    def start(self, locations: str) -> None:
+    def start(self, locations: str, tls: bool = False) -> None:
         """Starts nginx with the given location blocks, and with `self.folder` as its document root."""
+        if tls:
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                            "-subj", "/CN=scada.example", "-keyout", "tls.key", "-out", "tls.pem"],
+                           cwd=self.folder, check=True, capture_output=True)
+            locations += " ssl_certificate tls.pem; ssl_certificate_key tls.key;"
         temporary = " ".join(f"{kind}_temp_path {self.folder};"
                              for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(f"""
@@ -40,7 +45,7 @@ class Nginx(Site):
             events {{}}
             http {{
                 access_log off; {temporary}
-                server {{ listen {self.address}; root {self.folder}; {locations} }}
+                server {{ listen {self.address} {"ssl http2" if tls else ""}; root {self.folder}; {locations} }}
             }}""")
         self.process = subprocess.Popen([str(NGINX), "-p", self.folder, "-c", "nginx.conf", "-e", "stderr"])
         until(self.accepts)

@@ -1,74 +1,15 @@
-"""Tests the status page (`quorate page`) in Chromium. Set QUORATE_PICTURES=FOLDER to save screenshots."""
+"""Tests the status page (`quorate page`) in Chromium."""
 
-import os
-import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
+from browser import FAINT_TEXTS, SCREENS, Browser, webdriver
 from pair import Pair
-from plant import PATIENCE, QUORATE, Plant, until
+from plant import QUORATE, Plant, until
 from proxy import Nginx, documented_location
-
-webdriver = pytest.importorskip("selenium.webdriver")
-CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
-if not CHROMIUM or not DRIVER:
-    pytest.skip("needs chromium and chromium-driver", allow_module_level=True)
-
-SCREENS = {"phone": (360, 740), "desk": (1366, 768), "wall": (3840, 2160)}
-
-
-class Browser:
-    def __init__(self, profile: str) -> None:
-        options = webdriver.ChromeOptions()
-        options.binary_location = CHROMIUM
-        for option in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
-                       "--disable-background-networking", "--disable-component-update", f"--user-data-dir={profile}",
-                       "--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                       "--disable-dev-shm-usage"):
-            options.add_argument(option)
-        if os.geteuid() == 0:
-            options.add_argument("--no-sandbox")
-        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-        self.driver = webdriver.Chrome(service=webdriver.chrome.service.Service(DRIVER), options=options)
-        self.driver.set_page_load_timeout(3 * PATIENCE)
-
-    def run(self, script: str, *arguments: Any) -> Any:
-        return self.driver.execute_script(script, *arguments)
-
-    def text(self, selector: str) -> str:
-        return str(self.run("return document.querySelector(arguments[0])?.textContent ?? ''", selector))
-
-    def shows(self, selector: str, words: str) -> None:
-        until(lambda: self.text(selector), lambda text: words in text)
-
-    def resize(self, width: int, height: int) -> None:
-        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
-                                    {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False})
-
-    def press(self, *keys: str) -> None:
-        webdriver.ActionChains(self.driver).send_keys(*keys).perform()
-
-
-@pytest.fixture(scope="module")
-def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
-    browser = Browser(str(tmp_path_factory.mktemp("profile")))
-    yield browser
-    browser.driver.quit()
-
-
-@pytest.fixture
-def browser(chromium: Browser, plant: Plant) -> Iterator[Browser]:
-    """Yields the browser, and then fails the test if it logged a script error or Content Security Policy violation."""
-    chromium.resize(*SCREENS["desk"])
-    yield chromium
-    chromium.driver.get("about:blank")
-    assert [line for line in chromium.driver.get_log("browser") if line["source"] != "network"] == []
-
 
 WATCH_FOR_SUCCESSOR = """
     const leader = document.getElementById("leader"), victim = arguments[0];
@@ -157,19 +98,6 @@ def test_marks_the_data_as_not_live_when_the_server_or_the_group_stops_respondin
     is_not_live("This page is not live")
 
 
-# A script that returns the elements whose text has a contrast ratio below 4.5 (WCAG 2, level AA).
-FAINT_TEXTS = """
-    const light = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((part) => part / 255)
-        .map((part) => part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4)
-        .reduce((sum, part, i) => sum + part * [0.2126, 0.7152, 0.0722][i], 0.05);
-    const ground = (at) => getComputedStyle(at).backgroundColor === "rgba(0, 0, 0, 0)"
-        ? ground(at.parentElement) : getComputedStyle(at).backgroundColor;
-    return [...document.querySelectorAll("body *")]
-        .filter((at) => [...at.childNodes].some((node) => node.data?.trim()))
-        .filter((at) => Math.abs(Math.log(light(getComputedStyle(at).color) / light(ground(at)))) < Math.log(4.5))
-        .map((at) => at.outerHTML);"""
-
-
 def test_fits_small_and_large_screens_and_has_enough_contrast_in_both_themes(browser: Browser, plant: Plant) -> None:
     ada, bob, cleo = plant.start(["ada", "bob", "relay-at-the-far-end-of-the-feeder-" + "7" * 29], "--vote", "yes")
     page = plant.page()
@@ -191,29 +119,26 @@ def test_fits_small_and_large_screens_and_has_enough_contrast_in_both_themes(bro
                 browser.resize(width, height)
                 assert browser.run("return document.documentElement.scrollWidth") <= width, screen
                 assert screen == "phone" or browser.run("return document.documentElement.scrollHeight") <= height
-                if folder := os.environ.get("QUORATE_PICTURES"):
-                    browser.driver.save_screenshot(f"{folder}/{state}-{theme}-{screen}.png")
+                browser.save_picture(f"{state}-{theme}-{screen}")
 
 
-# A script that returns the names and values that are wider than their box, or that leave the viewport.
-CUT_OFF = """
-    return [...document.querySelectorAll(".name, .value, #switchovers bdi")].filter((at) => at.offsetParent)
-        .filter((at) => at.scrollWidth > at.clientWidth + 1 || at.getBoundingClientRect().right > innerWidth)
-        .map((at) => at.textContent);"""
+def test_breaks_no_word_and_cuts_no_number_on_a_laptop_or_a_phone(browser: Browser, plant: Plant) -> None:
+    options = ("--clock", "realtime", "--clock-error-us", "100", "--listen", "tcp://127.100.100.101:0")
+    inverter, relay, _ = plant.start(["inverter", "relay-1", "relay-2"], "--vote", "yes", *options)
+    browser.driver.get(plant.page().url)
+    browser.shows("#headline", "All is well")
+    inverter.ask("create --parents /feeder/setpoint 230")
+    inverter.ask("set-property location substation north")
+    relay.ask("request-vote majority 9000 resynchronisation of the transformer")
+    relay.ask("request-action consensus 900 1000 disconnect photovoltaics")
+    for part, words in {"#actions": "Allowed", "#votes": "yes", "#registry": "230", "#members": "±"}.items():
+        browser.shows(part, words)
+    until(lambda: browser.run(SHOWN_PANELS), lambda shown: len(shown) == 5)
+    browser.check_layout("words", phone=(390, 844), laptop=(1280, 720), wide=(1300, 800), desk=(1366, 768))
+
+
 SHOWN_PANELS = """
     return [...document.querySelectorAll(".panel > div")].filter((at) => at.offsetParent).map((at) => at.id);"""
-
-
-def check_layout(browser: Browser, picture: str) -> None:
-    assert browser.run(FAINT_TEXTS) == [], picture
-    for screen in ("phone", "desk"):
-        width, height = SCREENS[screen]
-        browser.resize(width, height)
-        assert browser.run(CUT_OFF) == [], (picture, screen)
-        assert browser.run("return document.documentElement.scrollWidth") <= width, (picture, screen)
-        if folder := os.environ.get("QUORATE_PICTURES"):
-            browser.resize(width, max(height, browser.run("return document.documentElement.scrollHeight")))
-            browser.driver.save_screenshot(f"{folder}/{picture}-{screen}.png")
 
 
 def test_shows_the_active_and_ready_programs_of_a_standby_group_as_they_fail(browser: Browser, pair: Pair) -> None:
@@ -224,14 +149,14 @@ def test_shows_the_active_and_ready_programs_of_a_standby_group_as_they_fail(bro
     browser.shows("#switchovers", "start")
     assert (browser.text("#active"), browser.text("#ready")) == (anna, bert)
     until(lambda: browser.run(SHOWN_PANELS), lambda shown: shown == ["switchovers", "elections", "paths"])
-    check_layout(browser, "pair-good")
+    browser.check_layout("pair-good")
 
     pair.break_program(anna)
     browser.shows("#headline", "No standby is ready")
     browser.shows("#active", bert)
     browser.shows("#members li.critical", "last exit: exit status 3")
     browser.shows("#switchovers", f"{anna} → {bert}crash")
-    check_layout(browser, "pair-yellow")
+    browser.check_layout("pair-yellow")
 
     pair.break_program(bert)
     browser.shows("#headline", "No program is active")
@@ -240,7 +165,7 @@ def test_shows_the_active_and_ready_programs_of_a_standby_group_as_they_fail(bro
     assert (browser.text("#active"), browser.text("#ready")) == ("none", "none")
     assert "third" not in browser.text("#glance") and "lease" not in browser.text("#members li:last-child")
     browser.shows("#members li:last-child", "thirdvotes only, runs no program")
-    check_layout(browser, "pair-red")
+    browser.check_layout("pair-red")
 
     pair.repair_program(anna)
     pair.command("maintenance", "off", anna)
@@ -250,7 +175,27 @@ def test_shows_the_active_and_ready_programs_of_a_standby_group_as_they_fail(bro
     page.process.kill()
     browser.shows("#headline", "This page is not live")
     assert (browser.text("#active"), browser.text("#ready")) == ("?", "?") and "active" not in browser.text("#members")
-    check_layout(browser, "pair-stale")
+    browser.check_layout("pair-stale")
+
+
+def test_shows_a_failover_with_a_vote_and_an_action_as_in_the_guide(browser: Browser, plant: Plant) -> None:
+    first, _, _ = plant.start(["relay-1", "relay-2", "inverter"], "--vote", "yes")
+    page = plant.page()
+    page.is_well(3)
+    browser.driver.get(page.url)
+    first.ask("create --parents /feeder/setpoint 230")
+    first.ask("create /feeder/mode grid")
+    first.ask("request-vote majority 9000 open breaker 7")
+    first.ask("request-action consensus 1900 2000 close breaker 7")
+    page.shows(lambda data: data["actions"] and len(data["actions"][0]["members"]) == 3 and
+               all(each["fate"] != "armed" for each in data["actions"][0]["members"]))
+    victim = page.shows(lambda data: data["leader"])["leader"]["name"]
+    plant.kill(victim)
+    browser.shows("#members .critical", "gone since")
+    browser.shows("#members .leads", "has lease")
+    until(lambda: browser.text(".timeline .now"), lambda text: text and victim not in text and "<" not in text)
+    assert "lost" not in browser.text("#actions") + browser.text("#verdict")
+    browser.check_layout("page", guide=(1600, 900))
 
 
 def test_works_in_an_iframe_behind_nginx_only_for_an_allowed_origin(
@@ -271,6 +216,24 @@ def test_works_in_an_iframe_behind_nginx_only_for_an_allowed_origin(
     ada.ask("create /setpoint 0.97")
     browser.shows("#registry", "0.97")
     page.process.kill()  # nginx now responds with 502
+    browser.shows("#headline", "This page is not live")
+
+
+def test_works_behind_the_documented_nginx_block_with_tls_and_a_password(
+    browser: Browser, plant: Plant, nginx: Nginx, tmp_path: Path
+) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    page = plant.page("--connect", ada.endpoint, "--allow-host", "scada.example")
+    (tmp_path / "users").write_text("operator:{PLAIN}secret\n")
+    nginx.start(documented_location(page) + 'auth_basic "plant"; auth_basic_user_file users;', tls=True)
+    # A kiosk has the password in its address. The browser then remembers it, as it would from its dialogue.
+    browser.driver.get(f"https://operator:secret@scada.example:{nginx.port}/pump/")
+    browser.shows("#headline", "All is well")
+    ada.ask("create /setpoint 0.97")
+    browser.shows("#registry", "0.97")
+    browser.driver.get(f"https://scada.example:{nginx.port}/pump")
+    browser.shows("#registry", "0.97")
+    nginx.end()
     browser.shows("#headline", "This page is not live")
 
 

@@ -100,6 +100,12 @@ export function moment(milliseconds) {
   return (today ? "" : `${day.format(date)} `) + timeOfDay.format(date);
 }
 
+/** Returns an endpoint without its scheme. A narrow box breaks the line before the port, and not within a number. */
+export function address(endpoint) {
+  const colon = endpoint.lastIndexOf(":");
+  return [endpoint.slice(0, colon).replace("tcp://", ""), el("wbr"), endpoint.slice(colon)];
+}
+
 /** Returns a bar that fills `share` (0 to 1) of its width. Screen readers skip it and read the adjacent number. */
 export function bar(share) {
   return el("span.bar", {"aria-hidden": "true"}, el("span", {style: `width: ${Math.min(100, share * 100)}%`}));
@@ -114,6 +120,6 @@ export const table = (caption, headings, rows, headed = true) =>
 
 /** Returns a key figure. A long value gets a smaller font, and wraps if it still does not fit. */
 export function figure(id, term, value, note, tone = "plain") {
-  const size = value.length > 14 ? ".longer" : value.length > 8 ? ".long" : "";
+  const size = value.length > 12 ? ".longer" : value.length > 7 ? ".long" : "";
   return el(`div.${tone}`, el("dt", term), el(`dd.value${size}`, {id}, el("bdi", value)), el("dd.note", note));
 }

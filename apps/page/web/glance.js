@@ -1,5 +1,5 @@
 // Renders the summary at the top of the page: the group's health, leader, failure tolerance and members.
-import {el, figure, icon, moment} from "./elements.js";
+import {address, el, figure, icon, moment} from "./elements.js";
 import {isTieBreakerMark, programStanding, programs, restarts} from "./standby.js";
 
 export function verdict({health, headline, problems}) {
@@ -33,11 +33,10 @@ export function figures(now) {
     return [["leader", "Leader"], ["alive", "Members"], ["may-fail", "May fail"]]
       .map(([id, term]) => figure(id, term, "?", "unknown"));
   }
-  const short = now.coordinated && now.alive < now.size;
   const observers = now.members.filter((member) => member.role === "observer" && member.condition !== "silent").length;
-  const note = (now.coordinated && now.alive <= now.size ? `of ${now.size}` : "in total") +
+  const note = ((now.coordinated || now.short) && now.alive <= now.size ? `of ${now.size}` : "in total") +
                (observers > 0 ? `, and ${observers} observing` : "");
-  return [leadership(now), figure("alive", "Members", now.alive, note, short ? "warning" : "plain"), reserve(now)];
+  return [leadership(now), figure("alive", "Members", now.alive, note, now.short ? "warning" : "plain"), reserve(now)];
 }
 
 /** Returns a member's colour class, icon name and status text. */
@@ -46,10 +45,10 @@ function standing(member, leader, coordinated, isStandby) {
   const part = member.properties.some(isTieBreakerMark) ? "tie-breaker"
     : member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "non-voter";
   switch (member.condition) {
-    case "unknown": return ["unknown", "unknown", "unknown"];
+    case "unknown": return ["unknown", "unknown", member.gone_ms ? `not seen since ${moment(member.gone_ms)}` : "unknown"];
     case "waiting": return ["warning", "none", "waiting for others"];
     case "gone": return ["critical", "critical", `gone since ${moment(member.gone_ms)}`];
-    case "silent": return ["critical", "critical", `${part}, not responding`];
+    case "silent": return ["critical", "critical", `${part}, not responding since ${moment(member.gone_ms)}`];
     case "unreachable": return ["warning", "warning", `${member.leader ? "leader" : part}, unreachable`];
   }
   if (member.leader) return ["leads", "leader", leader.may_act ? "leader, has lease" : "leader"];
@@ -77,8 +76,8 @@ export function members(all, leader, coordinated, isStandby) {
               el("bdi.name", member.name),
               el(crowd && rank(member) === 3 && !member.program ? "span.unseen" : "span.words", words),
               member.program && !crowd && el("span.restarts", restarts(member)),
-              !crowd && el("span.where", member.endpoint.replace("tcp://", ""), properties && ` · ${properties}`,
-                           member.clock && el("span.clock", `clock ${member.clock}`)));
+              !crowd && el("span.where", address(member.endpoint), properties && el("span.properties", properties),
+                           member.clock && el("span.clock", `clock ${member.clock.replace(" ms", "\u00a0ms")}`)));
   }));
 }
 

@@ -3,24 +3,26 @@ import {bar, el, icon, moment, nothing, span, table} from "./elements.js";
 
 const leaderless = "Not available in a leaderless group (kind membership).";
 
-/** Renders the last four leaders from left to right, with how long each led. Widths show that time on a log scale. */
-function timeline(all, leader, now) {
-  const steps = all.slice(0, 4).map((election, i) => {
-    const until = i > 0 ? all[i - 1].began_ms : now;
-    const lasted = Math.max(0, until - election.began_ms);
-    const goesOn = i === 0 && election.leader === leader;
+/** Renders the last four periods from left to right, with their leader and length. Widths show that on a log scale. */
+function timeline(periods, {leader, live, now}) {
+  const steps = periods.slice(0, 4).map((period, i) => {
+    const lasted = Math.max(0, (i > 0 ? periods[i - 1].from_ms : now) - period.from_ms);
+    const goesOn = i === 0 && live && period.leader === leader;
     const words = i === 0 && !goesOn ? "–" : lasted < 1000 ? "<\u00a01\u00a0s" : span(lasted * 1000);
-    return el(goesOn ? "li.now" : "li", {"data-key": election.key, style: `flex-grow: ${Math.log10(10 + lasted)}`},
-              el("bdi", election.leader_name || "no leader"), el("span", words));
+    const name = period.leader ? period.leader_name : i === 0 && !live ? "unknown" : "no leader";
+    return el(`li${goesOn ? ".now" : ""}${period.leader ? "" : ".gap"}`,
+              {"data-key": period.leader, title: `${name}, from ${moment(period.from_ms)}`,
+               style: `flex-grow: ${Math.log10(10 + lasted)}`},
+              el("bdi", name), el("span", words));
   });
   return el("ol.timeline", {"aria-label": "Recent leaders, and how long each led"}, steps.reverse());
 }
 
-/** A standby group gets no timeline, because its leader need not be active. */
-export function elections(all, coordinated, leader, now, isStandby) {
+/** `periods` is empty for a standby group, which gets no timeline because its leader need not be active. */
+export function elections(all, coordinated, periods, present) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   const longest = Math.max(...all.map((election) => election.took_us), 1);
-  const leaders = !isStandby && timeline(all, leader, now);
+  const leaders = periods.length > 0 && timeline(periods, present);
   return [leaders, table("Elections", ["Time", "Leader, cause", "Duration"], all.map((election) =>
     el("tr", {"data-key": election.key},
        el("td.when", moment(election.began_ms)),
@@ -47,11 +49,13 @@ function ballots(poll) {
 }
 
 function entry(poll, [tone, word], ...rest) {
-  const needed = poll.kind === "consensus" ? ", must be unanimous" : "";
-  const count = `${poll.yes} yes, ${poll.no} no of ${poll.electorate}${needed}${poll.reason ? `; ${poll.reason}` : ""}`;
+  const count = `${poll.yes} yes, ${poll.no} no of ${poll.electorate} · needs ${poll.needed} yes` +
+                (poll.kind === "consensus" ? " (unanimous)" : "");
+  const details = [poll.needed !== null && count, poll.reason].filter(Boolean).join(" · ");
   return el("li.entry", {"data-key": poll.poll},
             el("h3", el("bdi", poll.topic === null ? "(topic hidden)" : poll.topic || "(no topic)"), " ", el(`span.badge.${tone}`, word)),
-            el("p.aside", `${moment(poll.opened_ms)} · requested by `, el("bdi", poll.requester), ` · ${count}`),
+            el("p.aside", `${moment(poll.opened_ms)} · requested by `, el("bdi", poll.requester)),
+            details && el("p.aside", details),
             rest);
 }
 
@@ -61,18 +65,30 @@ export function votes(all, coordinated) {
 }
 
 const states = {armed: ["unknown", "agreed"], done: ["good", "done"], missed: ["critical", "missed"],
-                cancelled: ["refused", "cancelled"]};
+                lost: ["critical", "lost"], cancelled: ["refused", "cancelled"]};
+
+/** Returns an action's colour class and status text. A yes vote does not show that the action has run. */
+function stateOf(action) {
+  if (action.state === "lost" && action.members.some((each) => each.fate === "done")) return ["critical", "partly lost"];
+  return states[action.state] || (action.outcome === "yes" ? states.armed : outcomes[action.outcome]);
+}
+
+function due({clock, due_ms: at}) {
+  if (clock === "realtime" || clock === "tai") return `Due at ${moment(at)}${clock === "tai" ? " TAI" : ""}`;
+  return `Due at ${(at / 1000).toFixed(1)}\u00a0s on the ${clock} clock`;
+}
 
 /** Renders how late each member ran a timed action, worst first. */
 function lateness(action) {
-  const badness = (each) => (each.fate === "missed" ? Infinity : each.lateness_us === null ? -1 : each.lateness_us);
+  const hasFailed = (each) => ["missed", "lost"].includes(each.fate);
+  const badness = (each) => (hasFailed(each) ? Infinity : each.lateness_us === null ? -1 : each.lateness_us);
   const all = [...action.members].sort((a, b) => badness(b) - badness(a) || 0);
   const longest = Math.max(...all.map((each) => each.lateness_us || 0), 1);
   const rows = all.map((each) => {
     const late = each.lateness_us === null ? "" : `${span(each.lateness_us)} late`;
     const words = {done: late, missed: late ? `missed: ${span(each.lateness_us)}` : "missed", cancelled: "cancelled",
-                   armed: action.state === "armed" ? "waiting" : "unknown"}[each.fate];
-    return el(each.fate === "missed" ? "tr.critical" : "tr", {"data-key": each.id, title: each.reason || null},
+                   lost: "lost", armed: action.state === "armed" ? "waiting" : "unknown"}[each.fate];
+    return el(hasFailed(each) ? "tr.critical" : "tr", {"data-key": each.id, title: each.reason || null},
               el("th", {scope: "row"}, el("bdi", each.name)),
               el("td.plot", each.lateness_us !== null && bar(each.lateness_us / longest)),
               el("td.number", words));
@@ -86,7 +102,7 @@ function lateness(action) {
 export function actions(all, coordinated) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   return el("ol", all.map((action) => entry(
-    action, states[action.state] || outcomes[action.outcome],
+    action, stateOf(action), el("p.due", due(action)),
     action.members.length === 0 || action.state === "cancelled" ? ballots(action)
       : [lateness(action), el("details", el("summary", "Ballots"), ballots(action))])));
 }

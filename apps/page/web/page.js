@@ -17,6 +17,9 @@ const longestSame = 3000;
 /** A state is announced to screen readers only once it has lasted this many ms, so brief election steps are skipped. */
 const untilSpoken = 1500;
 
+/** fetch() rejects a URL with a password, which a relative URL would inherit from a kiosk's address. */
+const dataUrl = new URL("data", `${location.protocol}//${location.host}${location.pathname}`).href;
+
 let data = {};
 let tag = null;  // the ETag of `data`
 let revision = 0;  // counts the changes of `data`
@@ -29,8 +32,8 @@ async function poll() {
   try {
     const headers = tag ? {"If-None-Match": tag} : {};
     // Old browsers omit a proxy's password or cookie unless `credentials` is set.
-    const response = await fetch("data", {headers, cache: "no-store", credentials: "same-origin",
-                                          signal: request.signal});
+    const response = await fetch(dataUrl, {headers, cache: "no-store", credentials: "same-origin",
+                                           signal: request.signal});
     if (response.status !== 304) {
       const received = await response.json();
       if (!received.headline) throw new Error("the response is a proxy's error message");
@@ -98,12 +101,21 @@ function panels(now) {
   panel("budgets", allBudgets.length > 0, budgets, allBudgets);
   panel("machines", allMachines.length > 0, machines, allMachines);
   panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
-  panel("elections", true, elections, now.elections || [], now.coordinated, now.leader && now.leader.id, now.updated_ms,
-        isStandby);
+  panel("elections", true, elections, now.elections || [], now.coordinated, isStandby ? [] : now.timeline || [],
+        {leader: now.leader && now.leader.id, live: now.live, now: now.updated_ms});
   panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);
   panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, today);
   panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry, now.data_hidden);
   panel("paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
+  stackPanels();
+}
+
+/** A landscape screen has four columns. If there are more panels, the last ones share a column in twos. */
+function stackPanels() {
+  const shown = [...document.querySelectorAll(".panel")].filter((panel) => !panel.hidden);
+  const narrow = shown.filter((panel) => !panel.classList.contains("wide"));
+  const excess = 2 * shown.length - narrow.length - 4;
+  narrow.forEach((panel, i) => panel.classList.toggle("half", i >= narrow.length - 2 * excess));
 }
 
 let rendered;
