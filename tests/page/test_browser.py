@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+import pytest
 from browser import FAINT_TEXTS, SCREENS, Browser, webdriver
 from pair import Pair
 from plant import QUORATE, Plant, until
@@ -261,3 +262,42 @@ def test_says_why_the_data_of_a_group_with_keys_is_hidden(browser: Browser, plan
     browser.shows("#registry", "login hidden")
     browser.shows("#votes", "(topic hidden)")
     browser.shows("#data-hidden:not([hidden])", "--show-data")
+
+
+@pytest.mark.filterwarnings("ignore:events of depot.A are waiting")
+def test_shows_each_share_of_a_budget_and_the_holder_that_delays_a_lower_total(browser: Browser, plant: Plant) -> None:
+    quorate = pytest.importorskip("quorate", reason="needs the Python package")
+    timing = quorate.Timing(heartbeat=0.05, election_min=0.5, election_max=1.0, peer_timeout=5.0)
+    wishes = {"charger-1": 16, "charger-2": 2**64 - 1, "<b>charger-3": 32}
+    hosts, groups, budgets = [], [], []
+
+    def dispatching(look: Any, active: list[Any]) -> Any:
+        return lambda: [host.dispatch(0) for host in active] and look()
+    try:
+        for name, wish in wishes.items():
+            seeds = [group.status().endpoint for group in groups]
+            hosts.append(quorate.Coordinator(component=name, beacon="", seeds=seeds))
+            groups.append(hosts[-1].join_group("depot", "A", size=3, timing=timing))
+            budgets.append(quorate.Budget(groups[-1].registry(), "/<i>feed", total=100, floor=6, release_time=0.1,
+                                          hold_time=2))
+            budgets[-1].want(wish)
+            until(lambda: groups[-1].status().endpoint)
+        browser.driver.get(plant.page("--connect", groups[0].status().endpoint).url)
+
+        def rows() -> list[list[str]]:
+            cells = browser.texts("#budgets tbody th, #budgets tbody .number")
+            return [cells[i:i + 3] for i in range(0, len(cells), 3)]
+        until(dispatching(rows, hosts),
+              lambda seen: seen == [["<b>charger-3", "32", "32"], ["charger-1", "16", "16"],
+                                    ["charger-2", "52", "all"]])
+        assert browser.text("#budgets h3") == "/<i>feed" and "100 of 100" in browser.text("#budgets")
+
+        budgets[0].set_total(40)
+        until(dispatching(lambda: browser.text("#budgets") + browser.text("#verdict"), [hosts[0], hosts[2]]),
+              lambda text: all(each in text for each in ("charger-2 hung", "falling to 40", "does not follow")))
+        assert browser.run("return document.querySelectorAll('b, i').length") == 0
+        browser.check_layout("budget")
+    finally:
+        budgets.clear()
+        for host in hosts:
+            host.close()

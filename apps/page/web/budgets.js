@@ -1,15 +1,29 @@
 // Renders the group's budgets: their total, and each holder's share and wish.
-import {el} from "./elements.js";
+import {bar, el, nothing, table} from "./elements.js";
 
-function holder({name, want, share, hung, gone}) {
-  return el("p", el("bdi", name), " ", el("span.aside", `share ${share} · wants ${want}`), " ",
-            hung || gone ? el("span.badge.warning", gone ? "gone" : "hung") : "");
+/** Formats an amount. JavaScript has rounded one above 2^53, so only its first digits are shown. */
+const amount = (number) => (Number.isSafeInteger(number) ? number.toLocaleString("en-GB") : number.toExponential(2));
+
+function holder({name, want, share, hung, gone}, total) {
+  return el(hung || gone ? "tr.warning" : "tr",
+            el("th", {scope: "row"}, el("bdi", name), (hung || gone) && [" ", el("span.badge", gone ? "gone" : "hung")],
+               bar(total > 0 ? share / total : 0)),
+            el("td.number", amount(share)),
+            el("td.number", want > total && !Number.isSafeInteger(want) ? "all" : amount(want)));
 }
 
-export function budgets(all) {
-  return all.map(({path, total, requested_total: requested, floor, floors, holders}) => el(
-    "div.entry", {"data-key": path},
-    el("p", el("bdi.name", path), " ",
-       el("span.aside", `total ${total}${requested < total ? `, falling to ${requested}` : ""} · ${floors} floors of ${floor}`)),
-    holders.map(holder)));
+function budget({path, total, requested_total: requested, floor, floors, holders}) {
+  const shared = holders.reduce((sum, each) => sum + each.share, 0);
+  const order = (a, b) => (b.hung || b.gone) - (a.hung || a.gone) || a.name.localeCompare(b.name, "en", {numeric: true});
+  return el("div.entry", {"data-key": path},
+            el("h3", el("bdi", path), requested < total && el("span.badge.warning", `falling to ${amount(requested)}`)),
+            el("p.aside", `${amount(shared)} of ${amount(total)} shared`,
+               floor > 0 && ` · ${floors}\u00a0×\u00a0${amount(floor)} reserved`),
+            table(`Holders of ${path}`, ["Holder", "Share", "Wants"],
+                  [...holders].sort(order).map((each) => holder(each, total))));
 }
+
+export const budgets = (all, hasQuorum) => [
+  !hasQuorum && nothing("These are the last known shares. Without a quorum, each holder falls to its floor."),
+  all.map(budget),
+];

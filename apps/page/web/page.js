@@ -98,7 +98,7 @@ function panels(now) {
   const allBudgets = now.budgets || [];
   const hasRoom = !isStandby && allMachines.length === 0 && allBudgets.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
-  panel("budgets", allBudgets.length > 0, budgets, allBudgets);
+  panel("budgets", allBudgets.length > 0, budgets, allBudgets, now.quorum);
   panel("machines", allMachines.length > 0, machines, allMachines);
   panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
   panel("elections", true, elections, now.elections || [], now.coordinated, isStandby ? [] : now.timeline || [],
