@@ -3,7 +3,6 @@
 // pings, bypass the queue and are answered immediately.
 #include <utility>
 
-#include "registry/pages.h"
 #include "zookeeper/server/answer_writer.h"
 #include "zookeeper/server/reads.h"
 #include "zookeeper/server/reconfig.h"
@@ -41,7 +40,11 @@ bool Server::answer(Client& client, Request& request, base::Nanos now) {
     }
     const bool is_read = !is_change(request.operation) && request.operation != Operation::sync &&
                          request.operation != Operation::close_session;
-    if (request.operation == Operation::get_ephemerals && !find_ephemerals(client, request)) {
+    constexpr std::size_t nodes_a_turn = 10'000;
+    if (request.operation == Operation::get_ephemerals &&
+        !ephemerals_.scan(store_.tree(), nodes_a_turn)) {
+        is_scanning_ = true;
+        schedule_pending(client);
         return false;
     }
     if (is_read) {
@@ -78,29 +81,6 @@ void Server::answer_known(Client& client, const Request& request) {
                              answer.body()));
 }
 
-/// Scans the next batch of znodes for the session's ephemerals. Returns true once the scan is
-/// complete.
-bool Server::find_ephemerals(Client& client, Request& request) {
-    constexpr std::size_t nodes_a_turn = 10'000;
-    const registry::PageRequest some{.path = "/",
-                                     .levels = registry::max_depth,
-                                     .after = request.scanned_until,
-                                     .most_nodes = nodes_a_turn};
-    const std::string_view wanted = RecordReader(request.body).buffer();
-    std::string last;
-    const bool has_more = registry::read_page(
-        store_.tree(), some, [&](const std::string& path, const registry::Node& node) {
-            last = path;
-            const bool is_wanted = wanted == "/" || path.starts_with(wanted);
-            if (node.session == client.session.id && is_wanted) request.found.push_back(path);
-        });
-    if (!has_more) return true;
-    request.scanned_until = last;
-    is_scanning_ = true;
-    schedule_pending(client);
-    return false;
-}
-
 void Server::answer_read(Client& client, const Request& request, std::string_view body) {
     RecordReader reader(body);
     const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, notify_missed_};
@@ -111,8 +91,9 @@ void Server::answer_read(Client& client, const Request& request, std::string_vie
     if (restores_watches) code = reads.set_watches(request.operation, reader);
     AnswerWriter answer(client.out, request.xid, store_.changed_at());
     if (request.operation == Operation::get_ephemerals) {
-        answer.body().number(static_cast<std::int32_t>(request.found.size()));
-        for (const std::string& path : request.found) answer.body().bytes(path);
+        const auto paths = ephemerals_.paths_of(client.session.id, reader.buffer());
+        answer.body().number(static_cast<std::int32_t>(paths.size()));
+        for (const std::string_view path : paths) answer.body().bytes(path);
     } else if (!restores_watches) {
         code = reads.answer(request.operation, reader, answer.body());
     }

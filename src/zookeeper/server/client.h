@@ -30,9 +30,6 @@ struct Request {
     Changed changed;
     std::size_t bytes = 0;
     base::Nanos since{};
-    // The progress of a getEphemerals request, whose scan may span several calls of Server::turn().
-    std::string scanned_until;  ///< The last path scanned so far.
-    std::vector<std::string> found;
 };
 
 /// The capacity, in bytes, that an emptied input or output buffer may keep. Larger buffers are

@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "zookeeper/server/client.h"
-#include "zookeeper/server/ephemeral_count.h"
+#include "zookeeper/server/ephemeral_index.h"
 #include "zookeeper/server/refusals.h"
 #include "zookeeper/server/settings.h"
 #include "zookeeper/server/store.h"
@@ -121,7 +121,6 @@ private:
     void process_pending(Client& client, base::Nanos now);
     bool answer(Client& client, Request& request, base::Nanos now);
     void answer_known(Client& client, const Request& request);
-    bool find_ephemerals(Client& client, Request& request);
     void answer_read(Client& client, const Request& request, std::string_view body);
     void record_latency(Client& client, const Request& request, base::Nanos now);
 
@@ -156,7 +155,7 @@ private:
     Refusals refusals_;
     TrafficStats stats_;
     Counts counts_;
-    EphemeralCount ephemerals_;
+    EphemeralIndex ephemerals_;
     /// The time of the next Settings::on_metrics call, or `base::never` if that callback is empty.
     base::Nanos metrics_at_;
 };

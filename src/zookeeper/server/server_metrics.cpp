@@ -14,6 +14,7 @@ std::vector<ServerMetric> Server::metrics() {
         only_reading += client->only_reads ? 1 : 0;
     }
     const registry::Tree& tree = store_.tree();
+    ephemerals_.scan(tree);
     const auto answered = static_cast<std::int64_t>(std::max<std::uint64_t>(stats_.answered, 1));
     std::vector<ServerMetric> rows;
     MetricTable to(rows);
@@ -26,7 +27,7 @@ std::vector<ServerMetric> Server::metrics() {
     to.gauge("outstanding_requests", under_way, "Requests awaiting a response.");
     to.gauge("znode_count", seen_.count_below(tree.root(), "/") + 1, "Number of znodes.");
     to.gauge("watch_count", watches_.size(), "Watches set by this server's clients.");
-    to.gauge("ephemerals_count", ephemerals_.of(tree), "Number of ephemeral znodes.");
+    to.gauge("ephemerals_count", ephemerals_.size(), "Number of ephemeral znodes.");
     to.gauge("approximate_data_size", tree.root().children.totals().bytes,
              "Total serialized size of all znodes except the root, in bytes.");
     to.gauge("local_sessions", only_reading, "Read-only sessions, which are local to this server.");
