@@ -1,6 +1,9 @@
 #include "quorate/recipes/update.h"
 
+#include <deque>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <utility>
 
 #include "recipes/until_known.h"
@@ -8,26 +11,125 @@
 
 namespace quorate {
 
-void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
-    const Node node = registry.find(path);
-    // Read these before calling `edit`, which may await() and invalidate `node`.
-    const bool exists = node.exists();
-    const std::uint32_t version = node.version();
-    const std::optional<std::string> data = edit(std::string(node.data()));
-    if (!data) {
-        if (done) done(RequestDone{});
-        return;
+namespace {
+
+/// A component's unfinished updates of one node, which it writes one after the other. If it wrote n
+/// of them at once, all but one would lose the compare-and-set, and they would take n * n / 2 log
+/// entries. The callbacks of the outstanding writes keep the queue alive.
+class UpdateQueue : public std::enable_shared_from_this<UpdateQueue> {
+public:
+    struct Update {
+        Edit edit;
+        Completion done;
+    };
+
+    /// Returns the node's queue, which is new unless an update is unfinished.
+    static std::shared_ptr<UpdateQueue> of(Registry& registry, const std::string& path) {
+        const std::scoped_lock lock(all().mutex);
+        std::weak_ptr<UpdateQueue>& known = all().queues[{&registry, path}];
+        auto queue = known.lock();
+        if (!queue) known = queue = std::make_shared<UpdateQueue>(registry, path);
+        return queue;
     }
-    // The write is conditional on the version that was edited, so retries apply it at most once.
-    const Transaction write = exists ? Transaction{}.set(path, *data, version)
-                                     : Transaction{}.create(path, *data, {.make_parents = true});
-    recipes::retry_until_known(registry, write, recipes::RetryLimit::brief,
-                               [&registry, path, edit, done](const RequestDone& outcome) {
-                                   if (recipes::lost_race(outcome)) {
-                                       return update(registry, path, edit, done);
-                                   }
-                                   if (done) done(outcome);
-                               });
+    UpdateQueue(Registry& registry, std::string path)
+        : registry_(registry), path_(std::move(path)) {}
+    ~UpdateQueue() {
+        const std::scoped_lock lock(all().mutex);
+        all().queues.erase({&registry_, path_});
+    }
+
+    void push(Update next) {
+        waiting_.push_back(std::move(next));
+        advance();
+    }
+
+private:
+    struct AllQueues {
+        std::mutex mutex;  ///< each component has its own thread
+        std::map<std::pair<const Registry*, std::string>, std::weak_ptr<UpdateQueue>> queues;
+    };
+    /// The table is never destroyed, because a static Coordinator may outlive it.
+    static AllQueues& all() {
+        static auto* const only = new AllQueues;
+        return *only;
+    }
+
+    /// Starts the updates whose turn has come.
+    void advance() {
+        if (std::exchange(is_advancing_, true)) return;
+        while (!waiting_.empty() && (writing_ == 0 || released_ > 0)) {
+            if (released_ > 0) --released_;
+            Update next = std::move(waiting_.front());
+            waiting_.pop_front();
+            try {
+                start(std::move(next));
+            } catch (...) {
+                is_advancing_ = false;
+                advance_later();
+                throw;
+            }
+        }
+        is_advancing_ = false;
+    }
+    /// Continues in a later dispatch, because an exception from the user's function ends this one.
+    void advance_later() {
+        if (waiting_.empty()) return;
+        recipes::retry_until_known(
+            registry_, Transaction{}.check("/"), recipes::RetryLimit::brief,
+            [self = shared_from_this()](const RequestDone&) { self->advance(); });
+    }
+    void start(Update next) {
+        const Node node = registry_.find(path_);
+        // Read these before calling `edit`, which may await() and invalidate `node`.
+        const bool exists = node.exists();
+        const std::uint32_t version = node.version();
+        const std::optional<std::string> data = next.edit(std::string(node.data()));
+        if (!data) {
+            if (next.done) next.done(RequestDone{});
+            return;
+        }
+        // The write is conditional on the version that was edited, so retries apply it at most
+        // once.
+        const Transaction write = exists
+                                      ? Transaction{}.set(path_, *data, version)
+                                      : Transaction{}.create(path_, *data, {.make_parents = true});
+        ++writing_;
+        recipes::retry_until_known(
+            registry_, write, recipes::RetryLimit::brief,
+            [self = shared_from_this(), next = std::move(next)](const RequestDone& outcome) {
+                self->finish(next, outcome);
+            });
+    }
+    void finish(const Update& written, const RequestDone& outcome) {
+        --writing_;
+        if (recipes::lost_race(outcome)) {
+            waiting_.push_front(written);
+            return advance();
+        }
+        // A failure can take 15 s, so the waiting updates must not fail one after the other.
+        if (outcome.error) released_ = waiting_.size();
+        try {
+            if (written.done) written.done(outcome);
+        } catch (...) {
+            advance_later();
+            throw;
+        }
+        advance();
+    }
+
+    Registry& registry_;
+    const std::string path_;
+    std::deque<Update> waiting_;
+    std::size_t writing_ = 0;  ///< the number of outstanding writes
+    std::size_t released_ =
+        0;  ///< how many of `waiting_` may start although a write is outstanding
+    bool is_advancing_ = false;
+};
+
+}  // namespace
+
+void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
+    UpdateQueue::of(registry, path)->push({edit, done});
 }
 
 void add(Registry& registry, const std::string& path, std::int64_t amount,
