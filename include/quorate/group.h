@@ -522,6 +522,7 @@ private:
     friend class Coordinator;
     friend class Mirror;
     friend class Replicated;
+    friend struct GroupLookups;
     friend struct PythonGroup;
     class Impl;
     explicit Group(std::unique_ptr<Impl> impl);

@@ -4,6 +4,7 @@
 // sleep that leaves the CPU caches cold. Their main cost is then an instruction cache miss. Those
 // functions are marked gnu::hot, so that the linker places them next to each other.
 #include "c/boundary.h"
+#include "group/component/group_lookups.h"
 
 using namespace quorate;
 using namespace quorate::c;
@@ -68,9 +69,9 @@ int quorate_action_time_error(const quorate_group* group, int64_t* error_ns) {
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns) {
     return guarded(__func__, [&]() -> int {
         output(time_ns);
-        const GroupStatus status = cpp(group).status();
-        if (!status.lease) return no_lease();
-        *time_ns = Duration(status.lease_until.time_since_epoch()).count();
+        const auto until = GroupLookups::lease_until(cpp(group));
+        if (!until) return no_lease();
+        *time_ns = Duration(until->time_since_epoch()).count();
         return QUORATE_OK;
     });
 }
@@ -95,9 +96,9 @@ int quorate_property(const quorate_group* group, quorate_id member, const char* 
         required(name, "name");
         if (capacity != 0) required(value, "value");
         const MemberId id{member.high, member.low};
-        const std::vector<MemberInfo> roster = cpp(group).members();
-        const auto owner = std::ranges::find(roster, id, &MemberInfo::id);
-        if (owner == roster.end()) {
+        const auto roster = GroupLookups::roster(cpp(group));
+        const MemberInfo* owner = roster->member(id);
+        if (owner == nullptr) {
             return fail(QUORATE_UNKNOWN_MEMBER, "member " + id.hex() + " is not in the roster");
         }
         for (const Property& property : owner->properties) {

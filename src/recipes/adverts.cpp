@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "group/component/group_lookups.h"
 #include "quorate/registry.h"
 
 namespace quorate {
@@ -17,6 +18,11 @@ std::string host_in(const std::string& endpoint) {
     constexpr std::string_view scheme = "tcp://";
     if (!endpoint.starts_with(scheme)) return {};
     return endpoint.substr(scheme.size(), endpoint.rfind(':') - scheme.size());
+}
+
+Advert advert_of(const RosterIndex::Entry& property) {
+    return {std::string(property.name.substr(mark.size())), std::string(property.value),
+            property.member};
 }
 }  // namespace
 
@@ -38,34 +44,27 @@ Result<std::string> advertise(Group& group, const std::string& name) {
 }
 
 std::vector<Advert> discover_all(const Group& group) {
-    std::vector<Advert> all;
-    for (const MemberInfo& member : group.members()) {
-        for (const Property& property : member.properties) {
-            if (!property.name.starts_with(mark)) continue;
-            all.push_back({property.name.substr(mark.size()), property.value, member.id});
-        }
-    }
-    std::sort(all.begin(), all.end(),
-              [](const Advert& a, const Advert& b) { return a.name < b.name; });
-    return all;
+    return discover_group(group, "", "");
 }
 
 std::vector<Advert> discover_group(const Group& group, const std::string& prefix,
                                    const std::string& separator,
                                    const std::vector<std::string>& exclude) {
-    std::vector<Advert> all = discover_all(group);
-    std::erase_if(all, [&](const Advert& advert) {
-        return !advert.name.starts_with(prefix + separator) ||
-               std::find(exclude.begin(), exclude.end(), advert.name) != exclude.end();
-    });
-    return all;
+    const auto roster = GroupLookups::roster(group);
+    std::vector<Advert> found;
+    for (const auto& each : roster->properties(std::string(mark) + prefix + separator)) {
+        if (std::ranges::find(exclude, each.name.substr(mark.size())) == exclude.end())
+            found.push_back(advert_of(each));
+    }
+    return found;
 }
 
 std::optional<Advert> discover(const Group& group, const std::string& name) {
-    for (Advert& advert : discover_all(group)) {
-        if (advert.name == name) return std::move(advert);
-    }
-    return std::nullopt;
+    const auto roster = GroupLookups::roster(group);
+    const std::string property = std::string(mark) + name;
+    const auto found = roster->properties(property);
+    if (found.empty() || found.front().name != property) return std::nullopt;
+    return advert_of(found.front());
 }
 
 std::optional<Advert> discover(Coordinator& coordinator, const Group& group,

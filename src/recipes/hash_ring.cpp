@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "support/number.h"
@@ -35,17 +36,36 @@ std::uint32_t weight_of(const Node& member) {
                       most_weight);
 }
 
-/// Returns the member's score for `key` (rendezvous hashing): the maximum of one hash per unit of
-/// weight. The member with the highest score owns the key. Scores are independent, so a join or
-/// leave does not change other members' scores.
-std::uint64_t draw(const Node& member, std::uint64_t key) {
-    const std::uint64_t name = hash_of(member.name());
-    std::uint64_t greatest = 0;
-    for (std::uint32_t turn = 0; turn < weight_of(member); ++turn) {
-        greatest = std::max(greatest, spread(spread(name + turn) ^ key));
+/// The members of a ring, prepared for rendezvous hashing. A member's score for a key is the
+/// maximum of one hash per unit of its weight, and the member with the highest score owns the key.
+/// Scores are independent, so a join or leave does not change other members' scores.
+struct RingMembers {
+    /// One unit of a member's weight.
+    struct Unit {
+        std::uint64_t seed;
+        std::size_t member;  ///< a position in `names`
+        std::uint64_t score(std::uint64_t key) const { return spread(seed ^ key); }
+    };
+
+    explicit RingMembers(const Node& ring)
+        : created_at(ring.created_at()), children_version(ring.children_version()) {
+        for (const Node& member : ring.children()) {
+            const std::uint64_t hash = hash_of(member.name());
+            const std::uint32_t weight = weight_of(member);
+            for (std::uint32_t i = 0; i < weight; ++i)
+                units.push_back({spread(hash + i), names.size()});
+            names.emplace_back(member.name());
+        }
     }
-    return greatest;
-}
+    bool has_children_of(const Node& ring) const {
+        return created_at == ring.created_at() && children_version == ring.children_version();
+    }
+
+    std::uint64_t created_at;
+    std::uint64_t children_version;
+    std::vector<std::string> names;  ///< sorted; of two equal scores, the later name's wins
+    std::vector<Unit> units;         ///< in the order of `names`
+};
 
 }  // namespace
 
@@ -58,8 +78,22 @@ struct HashRing::State : std::enable_shared_from_this<HashRing::State> {
     const std::string name;
     Presence presence = {};
     View members = {};
+    std::optional<RingMembers> prepared = {};
     std::function<void(const Error&)> refused = {};
 
+    const RingMembers& current_members() {
+        const Node ring = registry.find(path);
+        if (!prepared || !prepared->has_children_of(ring)) prepared.emplace(ring);
+        return *prepared;
+    }
+    /// Replaces the view. Only a view reveals a changed weight, which leaves the parent node as it
+    /// is.
+    void watch(std::function<void()> handler) {
+        members = registry.watch(path, [this, handler = std::move(handler)](const Change&) {
+            prepared.reset();
+            if (handler) handler();
+        });
+    }
     void join(std::uint32_t weight) {
         presence = registry.announce(path + "/" + name, std::to_string(weight), {},
                                      [weak = weak_from_this()](const PartDone& done) {
@@ -73,9 +107,12 @@ struct HashRing::State : std::enable_shared_from_this<HashRing::State> {
 };
 
 HashRing::HashRing(Registry& registry, std::string path)
-    : state_(std::make_shared<State>(registry, std::move(path), "")) {}
+    : state_(std::make_shared<State>(registry, std::move(path), "")) {
+    state_->watch({});
+}
 HashRing::HashRing(Registry& registry, std::string path, std::string name, std::uint32_t weight)
     : state_(std::make_shared<State>(registry, std::move(path), std::move(name))) {
+    state_->watch({});
     state_->join(weight);
 }
 HashRing::HashRing(HashRing&&) noexcept = default;
@@ -83,15 +120,26 @@ HashRing& HashRing::operator=(HashRing&&) noexcept = default;
 HashRing::~HashRing() = default;
 
 std::string HashRing::owner_of(std::string_view key) const {
-    std::vector<std::string> owners = owners_of(key, 1);
-    return owners.empty() ? std::string() : std::move(owners.front());
+    const RingMembers& ring = state_->current_members();
+    if (ring.names.empty()) return {};
+    const std::uint64_t hash = hash_of(key);
+    std::uint64_t highest = 0;
+    std::size_t owner = 0;
+    for (const RingMembers::Unit& unit : ring.units) {
+        const std::uint64_t score = unit.score(hash);
+        owner = score >= highest ? unit.member : owner;
+        highest = std::max(highest, score);
+    }
+    return ring.names[owner];
 }
 
 std::vector<std::string> HashRing::owners_of(std::string_view key, std::size_t count) const {
     const std::uint64_t hash = hash_of(key);
-    std::vector<std::pair<std::uint64_t, std::string_view>> draws;
-    for (const Node& member : state_->registry.find(state_->path).children()) {
-        draws.emplace_back(draw(member, hash), member.name());
+    const RingMembers& ring = state_->current_members();
+    std::vector<std::pair<std::uint64_t, std::string_view>> draws(ring.names.size());
+    for (const RingMembers::Unit& unit : ring.units) {
+        draws[unit.member] = {std::max(draws[unit.member].first, unit.score(hash)),
+                              ring.names[unit.member]};
     }
     const auto end = draws.begin() + static_cast<std::ptrdiff_t>(std::min(count, draws.size()));
     std::partial_sort(draws.begin(), end, draws.end(), std::greater<>());
@@ -107,10 +155,7 @@ bool HashRing::is_mine(std::string_view key) const {
 }
 
 void HashRing::on_changed(std::function<void()> handler) {
-    state_->members = View();
-    if (!handler) return;
-    state_->members = state_->registry.watch(
-        state_->path, [handler = std::move(handler)](const Change&) { handler(); });
+    state_->watch(std::move(handler));
 }
 void HashRing::on_refused(std::function<void(const Error&)> handler) {
     state_->refused = std::move(handler);

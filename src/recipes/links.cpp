@@ -29,36 +29,60 @@ std::string path_meant(const std::string& node, const std::string& link) {
     return plain;
 }
 
-std::string resolve_with(const Registry& registry, const std::string& path, int& links_left) {
+/// Parses each node's properties only once, however many links lead through the node. The registry
+/// must not change while the object exists.
+class ParsedNodes {
+public:
+    explicit ParsedNodes(const Registry& its_registry) : registry(its_registry) {}
+
+    /// Returns the properties that the node stores, which are empty if it is missing.
+    const Properties& at(const std::string& path) {
+        const auto [entry, is_new] = parsed_.try_emplace(path);
+        if (is_new) entry->second = properties_of(registry.find(path));
+        return entry->second;
+    }
+
+    const Registry& registry;
+
+private:
+    std::map<std::string, Properties> parsed_;
+};
+
+std::string resolve_with(ParsedNodes& nodes, const std::string& path, int& links_left) {
+    const Registry& registry = nodes.registry;
     if (registry.find(path)) return path;
     const std::size_t last = path.rfind('/');
     if (last == path.npos || path == "/") return {};
     if (std::count(path.begin(), path.end(), '/') > most_parts) return {};
     const std::string name = path.substr(last + 1);
     const std::string parent =
-        resolve_with(registry, last == 0 ? "/" : path.substr(0, last), links_left);
+        resolve_with(nodes, last == 0 ? "/" : path.substr(0, last), links_left);
     if (parent.empty()) return {};
     const std::string child = (parent == "/" ? "" : parent) + "/" + name;
     if (registry.find(child)) return child;
-    const Properties properties = properties_of(registry.find(parent));
+    const Properties& properties = nodes.at(parent);
     const auto link = properties.find(name + std::string(node_mark));
     if (link == properties.end() || links_left-- <= 0) return {};
-    return resolve_with(registry, path_meant(parent, link->second), links_left);
+    return resolve_with(nodes, path_meant(parent, link->second), links_left);
+}
+
+std::string resolve_with(ParsedNodes& nodes, const std::string& path) {
+    int links_left = most_links;
+    return resolve_with(nodes, path_meant("", path), links_left);
 }
 
 /// Returns the property `name` of the node at `path`, following property links. Returns nullopt if
 /// the property is missing, or is not found within `most_links` nodes, as in a cycle.
-std::optional<std::string> find_property(const Registry& registry, std::string path,
-                                         std::string name) {
+std::optional<std::string> find_property(ParsedNodes& nodes, std::string path, std::string name) {
     for (int followed = 0; followed < most_links; ++followed) {
-        const Properties properties = properties_of(registry.find(path));
+        const Properties& properties = nodes.at(path);
         if (const auto own = properties.find(name); own != properties.end()) return own->second;
         const auto link = properties.find(name + std::string(property_mark));
         if (link == properties.end()) return std::nullopt;
         std::istringstream words(link->second);
         std::string target;
         words >> target >> name;  // `name` is unchanged if there is no second word
-        path = resolve(registry, path_meant(path, target));
+        path = resolve_with(nodes, path_meant(path, target));
     }
     return std::nullopt;
 }
@@ -99,18 +123,19 @@ std::string recipes::path_to_create(const Registry& registry, const std::string&
 }
 
 std::string resolve(const Registry& registry, const std::string& path) {
-    int links_left = most_links;
-    return resolve_with(registry, path_meant("", path), links_left);
+    ParsedNodes nodes(registry);
+    return resolve_with(nodes, path);
 }
 
 Properties properties_of(const Registry& registry, const std::string& path) {
-    const std::string node = resolve(registry, path);
-    Properties properties = properties_of(registry.find(node));
+    ParsedNodes nodes(registry);
+    const std::string node = resolve_with(nodes, path);
+    Properties properties = nodes.at(node);
     for (auto each = properties.begin(); each != properties.end();) {
         const auto& [name, link] = *each;
         const bool is_link = name.ends_with(property_mark);
         const std::string meant = is_link ? name.substr(0, name.size() - property_mark.size()) : "";
-        const auto value = is_link ? find_property(registry, node, meant) : std::nullopt;
+        const auto value = is_link ? find_property(nodes, node, meant) : std::nullopt;
         if (!value) {
             ++each;
             continue;

@@ -1,6 +1,7 @@
 #include "quorate/recipes/partition.h"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 namespace quorate {
@@ -15,6 +16,8 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
     Presence presence = {};
     View members = {};
     std::vector<Thing> things = {};
+    /// The positions in `things`, by name. The caller may have repeated a name.
+    std::unordered_multimap<std::string, std::size_t> positions = {};
     std::set<std::string> mine = {};
     std::function<void(const std::set<std::string>&)> changed = {};
     std::function<void(const Error&)> refused = {};
@@ -81,6 +84,7 @@ Partition::Partition(Registry& registry, const std::string& path, std::vector<st
     for (std::string& name : things) {
         Lock lock(registry, path + "/things/" + name);
         state_->follow(name, lock);
+        state_->positions.emplace(name, state_->things.size());
         state_->things.push_back({std::move(name), std::move(lock)});
     }
     const std::string members = path + "/members";
@@ -104,10 +108,9 @@ const std::set<std::string>& Partition::mine() const {
     return state_->mine;
 }
 bool Partition::owns(const std::string& thing) const {
-    const auto& things = state_->things;
-    return std::any_of(things.begin(), things.end(), [&](const State::Thing& each) {
-        return each.name == thing && each.lock.held();
-    });
+    const auto [first, last] = state_->positions.equal_range(thing);
+    return std::any_of(first, last,
+                       [&](const auto& each) { return state_->things[each.second].lock.held(); });
 }
 void Partition::on_changed(std::function<void(const std::set<std::string>&)> handler) {
     state_->changed = std::move(handler);

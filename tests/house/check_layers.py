@@ -43,6 +43,9 @@ ALLOWED = {
     # Copies a tree of nodes from one ZooKeeper ensemble to another, as a client of both.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
+# The (file, header) pairs that ALLOWED does not cover. The public API can read a property only by copying the roster.
+ALLOWED_INCLUDES = {("recipes/adverts.cpp", "group/component/group_lookups.h"),
+                    ("c/queries.cpp", "group/component/group_lookups.h")}
 # The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
 ROOMS = [{"core", "lock_free", "memory", "budget"}, {"lease"}, {"reconfiguration"},
          {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
@@ -90,7 +93,7 @@ def main(root: pathlib.Path) -> int:
         for number, line in enumerate(text.splitlines(), 1):
             where = f"src/{name}:{number}"
             include = INCLUDE.match(line)
-            if include:
+            if include and (name, include.group(1)) not in ALLOWED_INCLUDES:
                 target = module_of(include.group(1))
                 if target in ALLOWED and target not in (module, "support") and target not in ALLOWED[module]:
                     problems.append(f"{where}: {module} may not include {include.group(1)}")

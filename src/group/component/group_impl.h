@@ -42,6 +42,8 @@
 
 namespace quorate {
 
+class RosterIndex;
+
 namespace group {
 
 /// A component's handlers, one for each kind of event. Component's thread.
@@ -191,6 +193,8 @@ public:
     group::ActionTime action_clock() const;
     std::shared_ptr<const GroupStatus> published() const { return published_.status(); }
     GroupStatus status() const;
+    std::optional<std::chrono::steady_clock::time_point> lease_until() const;
+    std::shared_ptr<const RosterIndex> roster_index() const;
     GroupMetrics metrics() const { return published_.metrics(); }
     std::vector<ElectionRecord> elections() const { return *published_.elections(); }
     GroupSpec spec() const;
@@ -219,6 +223,10 @@ public:
     group::WakeFlag& events_wait() { return events_wait_; }
 
 private:
+    /// Returns the end of the lease on steady_clock, given the published status and its lease.
+    std::optional<std::chrono::steady_clock::time_point> lease_until(const GroupStatus& status,
+                                                                     base::Nanos until) const;
+
     // group_requests.cpp, with mutex_ held
     /// Numbers a request, and copies `topic` and `data` into its entry.
     group::OutstandingRequests::Entry& accept(Completion&& done, std::string_view topic = {},
@@ -317,6 +325,7 @@ private:
     /// Set by join(), and reset by close(). It ends before what was sent, which it reads.
     std::unique_ptr<group::GroupRunner> thread_;
     MemberId last_direct_from_;
+    mutable std::shared_ptr<const RosterIndex> roster_index_;  ///< the last one that was needed
     bool serves_clients_ = false;  ///< true if the worker must report to a ZooKeeper server
 
     // the component's thread's own:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "group/component/group_impl.h"
+#include "group/component/group_lookups.h"
 
 namespace quorate {
 
@@ -28,21 +29,46 @@ group::ActionTime Group::Impl::action_clock() const {
     return {options.clock, {options.error, published_.group_time(), clock_}};
 }
 
-GroupStatus Group::Impl::status() const {
-    const auto [published, until] = published_.status_and_lease();
-    GroupStatus status = *published;
-    status.commit_index = std::max(status.commit_index, published_.commit_index());
+std::optional<std::chrono::steady_clock::time_point> Group::Impl::lease_until(
+    const GroupStatus& status, base::Nanos until) const {
     // Read steady_clock first, so that a preemption between the two clock readings can only shorten
     // the reported lease.
     const std::chrono::steady_clock::time_point now(clock_.monotonic());
     const base::Nanos elapsed = clock_.elapsed();
-    status.lease = elapsed < until && status.state == State::leader;
-    if (published_.replication().blocks_lease()) status.lease = false;
+    if (elapsed >= until || status.state != State::leader) return std::nullopt;
+    if (published_.replication().blocks_lease()) return std::nullopt;
     // Leases use an unslewed clock, whereas a time service may slew steady_clock by up to 10%. So
     // only 90% of the remaining time is reported.
-    if (status.lease) status.lease_until = now + (until - elapsed) / 10 * 9;
+    return now + (until - elapsed) / 10 * 9;
+}
+
+std::optional<std::chrono::steady_clock::time_point> Group::Impl::lease_until() const {
+    const auto [published, until] = published_.status_and_lease();
+    return lease_until(*published, until);
+}
+
+GroupStatus Group::Impl::status() const {
+    const auto [published, until] = published_.status_and_lease();
+    GroupStatus status = *published;
+    status.commit_index = std::max(status.commit_index, published_.commit_index());
+    const auto lease = lease_until(status, until);
+    status.lease = lease.has_value();
+    if (lease) status.lease_until = *lease;
     status.loop_lateness = published_.lateness();
     return status;
+}
+
+std::shared_ptr<const RosterIndex> Group::Impl::roster_index() const {
+    auto status = published_.status();
+    std::unique_lock lock(mutex_);
+    if (roster_index_ && roster_index_->status() == status) return roster_index_;
+    // A control loop's requests take mutex_ too, so build and free the indexes without it.
+    lock.unlock();
+    auto fresh = std::make_shared<const RosterIndex>(std::move(status));
+    lock.lock();
+    const auto former = std::exchange(roster_index_, fresh);
+    lock.unlock();
+    return fresh;
 }
 
 std::optional<std::string> Group::Impl::find_difference_in(GroupSpec spec) const {
@@ -122,6 +148,13 @@ GroupMetrics Group::metrics() const {
 }
 std::vector<ElectionRecord> Group::elections() const {
     return impl().elections();
+}
+
+std::shared_ptr<const RosterIndex> GroupLookups::roster(const Group& group) {
+    return group.impl().roster_index();
+}
+std::optional<std::chrono::steady_clock::time_point> GroupLookups::lease_until(const Group& group) {
+    return group.impl().lease_until();
 }
 
 }  // namespace quorate
