@@ -1,11 +1,18 @@
 # The benchmarks of `quorate bench`, and their baselines: the same message patterns on bare libzmq.
-# Like the executable, this library uses only the public headers in include/quorate. The exception is c/handles.h, with
-# which control-loop calls one member through both C++ and C.
+# Like the executable, this library uses only the public headers in include/quorate. The exceptions are c/handles.h, with
+# which a benchmark calls one member through both C++ and C, and the header-only encoding of the ZooKeeper protocol.
 file(GLOB measurements CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 file(GLOB processes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bare/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/member/*.cpp)
 add_library(quorate_bench STATIC ${measurements} ${processes})
 # The benchmark files reuse the names of file-local constants, so they cannot share a unity build.
 set_source_files_properties(${measurements} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# The features benchmark, in a unity build of its own.
+file(GLOB feature_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/features/*.cpp)
+add_library(quorate_bench_features OBJECT ${feature_sources})
+target_include_directories(quorate_bench_features PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(quorate_bench_features PRIVATE quorate::quorate quorate_flags)
+target_sources(quorate_bench PRIVATE $<TARGET_OBJECTS:quorate_bench_features>)
 
 # Simulated hosts in network namespaces. The tests use this library too.
 add_library(quorate_hosts STATIC hosts/cables.cpp hosts/lans.cpp hosts/network.cpp)

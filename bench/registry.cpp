@@ -12,6 +12,7 @@
 
 #include "bench/bare/nodes.h"
 #include "bench/bench.h"
+#include "bench/features/features.h"
 #include "bench/measurements.h"
 #include "bench/member/lan_worker.h"
 #include "bench/member/member_worker.h"
@@ -45,6 +46,8 @@ constexpr Measurement all_measurements[] = {
     {"with-keys", "encrypted messages compared with plaintext messages", measure_with_keys},
     {"python", "Python components compared with C++: messages, commits, events, idle CPU time",
      measure_python},
+    {"features", "every feature and interface at two sizes, ranked by the growth of its cost",
+     [](const Profile& profile, const Report& report) { measure_features(profile, {}, report); }},
     {"poll-round", "time from requesting a vote until all 5 members have the result",
      measure_poll_round},
     {"control-loop", "duration of each call in a 1 kHz loop: queries, requests, dispatch(0)",
@@ -114,6 +117,7 @@ const std::map<std::string, Worker>& workers() {
     static const std::map<std::string, Worker> all = {
         {"member", run_member_worker},
         {"lan-member", run_lan_worker},
+        {"feature", run_feature_worker},
         {"relay", bare::run_relay},
         {"bouncer", bare::run_bouncer},
         {"floor-leader", bare::run_floor_leader},

@@ -25,6 +25,11 @@ OptionGroups bench_options() {
                                                 po::value<std::string>()->default_value("lan"),
                                                 "timing preset: rt, lan, wan or riaps")(
         "json", po::bool_switch(), "print one JSON object per line");
+    options.add("Options of the features benchmark")
+        .add_options()(
+            "only", po::value<std::vector<std::string>>(),
+            "measure only the results whose name has these parts, such as vote, python or "
+            "cpp/send/members; may be repeated");
     auto add = options.add("Options of the network benchmark").add_options();
     add("fault", po::value<std::vector<std::string>>(),
         "loss-PERCENT, blackout-MS, rt-one-down, lan-failure, slow-links, saturated-links or "
@@ -40,8 +45,8 @@ OptionGroups bench_options() {
 
 Manual bench_manual() {
     Manual manual{
-        .usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]", "bench network [OPTION...]",
-                  "bench --list"},
+        .usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]",
+                  "bench features [--only PARTS]...", "bench network [OPTION...]", "bench --list"},
         .about =
             "Runs the benchmark NAME on this machine, measures a baseline in the same run,\n"
             "and prints both results and their ratio. The benchmarks are in the program\n"

@@ -13,6 +13,7 @@
 #include "apps/common/program_main.h"
 #include "apps/common/subcommand.h"
 #include "bench/bench.h"
+#include "bench/features/features.h"
 #include "bench/network_faults.h"
 
 namespace quorate::apps {
@@ -154,7 +155,15 @@ int measure(const po::variables_map& map) {
     const bench::Report report = map["json"].as<bool>() ? print_json : print_row;
     try {
         const auto network = read_network_options(map);
-        if (!network) {
+        if (map.count("only") > 0 && name != "features") {
+            throw std::invalid_argument("only NAME features takes --only");
+        }
+        if (!network && name == "features") {
+            std::vector<std::string> only;
+            if (map.count("only") > 0) only = map["only"].as<std::vector<std::string>>();
+            bench::measure_features(
+                *profile, only, map["json"].as<bool>() ? report : bench::feature_table(std::cout));
+        } else if (!network) {
             measurement->run(*profile, report);
         } else if (name == "network") {
             bench::measure_network(*profile, *network, report);

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <regex>
+#include <set>
 #include <sstream>
 
 #include "loopback.h"
@@ -28,6 +30,34 @@ TEST(Bench, lists_names_apart_from_what_they_measure) {
         EXPECT_TRUE(std::regex_match(each, line)) << each;
     }
     EXPECT_GT(lines, 10);
+}
+
+TEST(Bench, FeaturesRanksItsResultsByExcess) {
+    // The slow profile keeps a busy machine from causing an election.
+    Process bench({"bench", "features", "--json", "--profile", "wan", "--only", "cpp/get/nodes",
+                   "--only", "nodes/get/cli", "--only", "zookeeper/get/nodes", "--only",
+                   "c/submit-once"});
+    ASSERT_EQ(bench.await_exit(std::chrono::minutes(3)), 0) << bench.errors();
+    std::set<std::string> names;
+    std::vector<double> excesses;
+    for (const Json& figure : bench.remaining_events()) {
+        names.insert(figure.at("name").get<std::string>());
+        excesses.push_back(figure.at("excess"));
+        EXPECT_EQ(figure.at("size"), 10 * figure.at("baseline_size").get<double>());
+        EXPECT_GT(figure.at("cost_us"), 0);
+        EXPECT_GT(figure.at("baseline_cost_us"), 0);
+        EXPECT_EQ(figure.at("work_growth"), 1);
+    }
+    EXPECT_EQ(names, (std::set<std::string>{"features/cpp/get/nodes", "features/cli/get/nodes",
+                                            "features/zookeeper/get/nodes",
+                                            "features/c/submit-once/state"}));
+    EXPECT_TRUE(std::is_sorted(excesses.rbegin(), excesses.rend()));
+}
+
+TEST(Bench, FeaturesRejectsASelectionWithoutResults) {
+    const auto ran = run({"bench", "features", "--only", "c/barrier"});
+    EXPECT_EQ(ran.status, 64);
+    EXPECT_NE(ran.errors.find("INTERFACE/FEATURE/VARIED"), std::string::npos) << ran.errors;
 }
 
 TEST(Bench, the_baseline_of_a_leader_that_hangs_is_a_silence_that_lasted) {
