@@ -53,8 +53,14 @@ typedef struct quorate_buffer quorate_buffer;
 #pragma GCC visibility push(default)
 #endif
 
+// Binding generators cannot evaluate INT64_C(), so each branch has a literal of the type int64_t.
+#ifdef __LP64__
 /// One millisecond. All times are in nanoseconds.
-#define QUORATE_MS INT64_C(1000000)
+#define QUORATE_MS 1000000L
+#else
+/// One millisecond. All times are in nanoseconds.
+#define QUORATE_MS 1000000LL
+#endif
 
 // ---- errors ----
 
@@ -124,11 +130,9 @@ typedef struct quorate_token {
 } quorate_token;
 
 /// Returns true if the ids are equal. Any thread; lock-free.
-static inline bool quorate_id_equal(quorate_id a, quorate_id b) { return a.high == b.high && a.low == b.low; }
+bool quorate_id_equal(quorate_id a, quorate_id b);
 /// Returns true if token `a` is older than token `b`. Any thread; lock-free.
-static inline bool quorate_token_older(quorate_token a, quorate_token b) {
-    return a.epoch != b.epoch ? a.epoch < b.epoch : a.term < b.term;
-}
+bool quorate_token_older(quorate_token a, quorate_token b);
 
 enum quorate_role { QUORATE_ROLE_MEMBER = 0, QUORATE_ROLE_OBSERVER = 1, QUORATE_ROLE_WITNESS = 2 };
 enum quorate_voting { QUORATE_VOTING_MAJORITY = 0, QUORATE_VOTING_CONSENSUS = 1 };

@@ -1,4 +1,4 @@
-// Implements the C functions for Group's queries.
+// Implements the C functions for Group's queries, and the comparisons of their results.
 //
 // An application's control loop typically calls some of these functions once per cycle, after a
 // sleep that leaves the CPU caches cold. Their main cost is then an instruction cache miss. Those
@@ -21,6 +21,14 @@ int short_buffer(size_t capacity, size_t needed) {
 }
 
 }  // namespace
+
+[[gnu::hot]] bool quorate_id_equal(quorate_id a, quorate_id b) {
+    return a.high == b.high && a.low == b.low;
+}
+
+[[gnu::hot]] bool quorate_token_older(quorate_token a, quorate_token b) {
+    return FencingToken{a.epoch, a.term} < FencingToken{b.epoch, b.term};
+}
 
 [[gnu::hot]] int quorate_fencing_token(const quorate_group* group, quorate_token* token) {
     return guarded(__func__, [&]() -> int {

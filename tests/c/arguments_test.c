@@ -226,6 +226,21 @@ static void recognizes_every_released_option_name(void) {
     quorate_options_destroy(options);
 }
 
+static void compares_both_halves_of_ids_and_tokens(void) {
+    const quorate_id id = {1, 2}, other_high = {3, 2}, other_low = {1, 3};
+    CHECK(quorate_id_equal(id, id));
+    CHECK(!quorate_id_equal(id, other_high) && !quorate_id_equal(id, other_low));
+    const quorate_token ascending[] = {{1, 1}, {1, UINT64_MAX}, {2, 0}, {UINT64_MAX, 0}};
+    for (int a = 0; a < 4; ++a) {
+        for (int b = 0; b < 4; ++b)
+            CHECK(quorate_token_older(ascending[a], ascending[b]) == (a < b));
+    }
+}
+
+static void multiplies_milliseconds_in_64_bits(void) {
+    CHECK(-3000 * QUORATE_MS == INT64_C(-3000000000));
+}
+
 static void* fail_on_another_thread(void* unused) {
     CHECK(EQUAL(quorate_error_message(), ""));
     REJECTS(quorate_sync(NULL, NULL, NULL), "quorate_sync");
@@ -249,6 +264,8 @@ int main(int argc, char** argv) {
     RUN(rejects_invalid_enumerators_and_sizes);
     RUN(accepts_a_struct_from_a_newer_header_unless_an_unknown_field_is_set);
     RUN(rejects_invalid_options);
+    RUN(compares_both_halves_of_ids_and_tokens);
+    RUN(multiplies_milliseconds_in_64_bits);
     RUN(refuses_a_coordinator_data_dir_that_would_store_nothing);
     RUN(returns_error_names_and_keeps_the_last_error_message_per_thread);
     RUN(recognizes_every_released_option_name);

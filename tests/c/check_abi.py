@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Compares libquorate-c and its header with abi.txt: the soname, symbols, prototypes, enumerators and fields.
+Also checks that other languages can use the whole header: each function is exported, and each macro is a number.
 
 Usage: check_abi.py HEADER LIBRARY; prints each difference and exits 1 if there is one.
 Lines may be added to abi.txt, as docs/decisions/038-c-interface.md describes. A released line never changes."""
@@ -11,10 +12,30 @@ from collections.abc import Iterator
 from pathlib import Path
 
 
+def code_of(header: str) -> str:
+    """Returns the header on one line, without comments and preprocessor directives."""
+    return " ".join(re.sub(r"//.*|#.*", "", Path(header).read_text()).split())
+
+
+def symbols_of(library: str) -> list[str]:
+    lines = subprocess.check_output(["nm", "-D", "--defined-only", library], text=True).splitlines()
+    symbols = (line.split()[-1] for line in lines)
+    return [each for each in symbols if not each.startswith("QUORATE_C_")]  # Some linkers define one for each version.
+
+
+def hidden_from_bindings(header: str, library: str) -> Iterator[str]:
+    exported = {symbol.partition("@")[0] for symbol in symbols_of(library)}
+    for name in sorted(set(re.findall(r"\b(quorate_\w+) ?\((?!\*)", code_of(header))) - exported):
+        yield f"not exported: {name}"
+    for name, value in re.findall(r"^# *define +(\w+)(.*?) *(?://.*)?$", Path(header).read_text(), re.MULTILINE):
+        if not re.fullmatch(r"( +\d+U?L{0,2})?", value):
+            yield f"a macro that is not a decimal number: {name}"
+
+
 def interface(header: str, library: str) -> Iterator[str]:
     dynamic = subprocess.check_output(["objdump", "-p", library], text=True)
     yield from (f"soname {name}" for name in re.findall(r"SONAME +(\S+)", dynamic))
-    code = " ".join(re.sub(r"//.*|#.*", "", Path(header).read_text()).split())
+    code = code_of(header)
     for name, body in re.findall(r"enum (\w+) \{(.*?)\}", code):
         yield from (f"enum {name}: {each.strip()}" for each in body.split(","))
     for name, body in re.findall(r"struct (\w+) \{(.*?); \}", code):
@@ -23,11 +44,8 @@ def interface(header: str, library: str) -> Iterator[str]:
 
     prototypes = re.findall(r"(?<=[;}] )([\w *]+) (quorate_\w+)(\([^;{]*\));", code)
     types = {name: result + re.sub(r" \w+(?=[,)])", "", parameters) for result, name, parameters in prototypes}
-    for line in subprocess.check_output(["nm", "-D", "--defined-only", library], text=True).splitlines():
-        symbol = line.split()[-1]
-        if not symbol.startswith("QUORATE_C_"):  # Some linkers define a symbol for each version.
-            yield f"{symbol}: {types.pop(symbol.partition('@')[0], 'not declared')}"
-    yield from (f"{name}: not exported" for name in types)
+    for symbol in symbols_of(library):
+        yield f"{symbol}: {types.get(symbol.partition('@')[0], 'not declared')}"
 
 
 def main(header: str, library: str) -> int:
@@ -35,6 +53,7 @@ def main(header: str, library: str) -> int:
     found = list(interface(header, library))
     problems = [f"removed or changed: {line}" for line in recorded if line not in found]
     problems += [f"not in abi.txt: {line}" for line in found if line not in recorded]
+    problems += hidden_from_bindings(header, library)
     print("\n".join(problems) or f"all {len(found)} elements of the ABI are unchanged")
     return 1 if problems else 0
 
