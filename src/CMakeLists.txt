@@ -33,6 +33,7 @@ target_link_libraries(quorate_group PRIVATE PkgConfig::QUORATE_ZMQ PkgConfig::QU
 target_include_directories(quorate_group SYSTEM PRIVATE ${QUORATE_CPPZMQ_HEADERS})
 # Lets a member serve ZooKeeper clients.
 quorate_module(serving FOLDER zookeeper/serving quorate_group quorate_zookeeper)
+target_link_libraries(quorate_serving PRIVATE CapnProto::kj)
 # The recipes depend only on the public headers.
 quorate_module(recipes)
 target_link_libraries(quorate_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

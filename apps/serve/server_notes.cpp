@@ -9,7 +9,7 @@
 #include <cstring>
 #include <sstream>
 
-#include "apps/serve/zoo_config.h"
+#include "support/short_file.h"
 
 namespace quorate::apps {
 
@@ -71,7 +71,7 @@ std::optional<Error> check_access_to_notes(const std::string& data_dir) {
 }
 
 std::optional<ServerNotes> read_notes(const std::string& data_dir) {
-    const auto text = read_short_file(notes_in(data_dir));
+    const auto text = support::read_short_file(notes_in(data_dir));
     if (!text) return std::nullopt;
     std::istringstream parts(*text);
     ServerNotes notes;

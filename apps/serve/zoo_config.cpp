@@ -1,9 +1,7 @@
 #include "apps/serve/zoo_config.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 #include <system_error>
 
@@ -13,6 +11,7 @@
 #include "apps/serve/zoo_settings.h"
 #include "apps/serve/zoo_syntax.h"
 #include "support/number.h"
+#include "support/short_file.h"
 
 namespace quorate::apps {
 
@@ -24,7 +23,7 @@ Error wrong(const std::string& message) {
 
 /// Returns the text of `file` in UTF-8, with \n as its line end and without a byte-order mark.
 Result<std::string> read_text_file(const std::string& file) {
-    const auto bytes = read_short_file(file);
+    const auto bytes = support::read_short_file(file);
     if (!bytes) return bytes.error();
     std::istringstream input(*bytes);
     std::string text;
@@ -183,13 +182,21 @@ void take_client_port(ZooSettings& settings, ZooConfig& config) {
         host_for_clients(is_any_address(address) || address.empty() ? own.client_host : address);
 }
 
-std::string take_password(ZooSettings& settings, const std::string& store) {
-    std::string password = settings.take(store + ".password");
+/// Reads the password of `store`. Returns the name of its file if the server should read that
+/// again, and otherwise an empty string.
+std::string take_password(ZooSettings& settings, const std::string& store, bool reloads,
+                          std::string& password) {
+    password = settings.take(store + ".password");
     const std::string file = settings.take(store + ".passwordPath");
-    if (file.empty()) return password;
-    const auto text = read_text_file(file);
-    if (!text) settings.refuse(store + ".passwordPath:", text.error().message);
-    return text ? text->substr(0, text->find_first_of("\r\n")) : password;
+    if (file.empty()) return {};
+    if (const auto line = support::read_password_file(file)) {
+        password = *line;
+    } else {
+        settings.refuse(store + ".passwordPath:", line.error().message);
+    }
+    // A pipe delivers its contents only once.
+    std::error_code ignored;
+    return reloads && std::filesystem::is_regular_file(file, ignored) ? file : std::string();
 }
 
 void take_tls(ZooSettings& settings, ServeTls& tls) {
@@ -199,16 +206,17 @@ void take_tls(ZooSettings& settings, ServeTls& tls) {
     if (tls.port == 0) return;
     tls.key_file = settings.take("ssl.keyStore.location");
     if (tls.key_file.empty()) settings.refuse("secureClientPort", "needs ssl.keyStore.location");
-    tls.key_password = take_password(settings, "ssl.keyStore");
+    tls.reloads = settings.take_switch("client.certReload");
+    tls.key_password_file = take_password(settings, "ssl.keyStore", tls.reloads, tls.key_password);
     tls.trust_file = settings.take("ssl.trustStore.location");
-    tls.trust_password = take_password(settings, "ssl.trustStore");
+    tls.trust_password_file =
+        take_password(settings, "ssl.trustStore", tls.reloads, tls.trust_password);
     const std::string wanted = in_lower_case(settings.take("ssl.clientAuth"));
     if (wanted == "want") tls.certificates = Certificates::asked;
     if (wanted == "none") tls.certificates = Certificates::none;
     if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
         settings.refuse("ssl.clientAuth", "must be need, want or none, not " + quoted(wanted));
     }
-    tls.reloads = settings.take_switch("client.certReload");
     // The store types are ignored, because the format is derived from the file name.
     settings.take("ssl.keyStore.type");
     settings.take("ssl.trustStore.type");
@@ -359,21 +367,6 @@ bool is_any_address(const std::string& host) {
 
 std::string endpoint_of(const EnsembleServer& server) {
     return "tcp://" + server.host + ':' + std::to_string(server.port);
-}
-
-Result<std::string> read_short_file(const std::string& file) {
-    // The size limit keeps this function from reading an endless file, such as /dev/zero, forever.
-    constexpr std::size_t most_bytes = std::size_t{1} << 20;
-    std::string text(most_bytes + 1, '\0');
-    std::ifstream in(file);
-    in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(in.gcount()));
-    if (!in.is_open() || in.bad()) {
-        return wrong("cannot read " + file + ": " + std::generic_category().message(errno));
-    }
-    if (text.empty()) return wrong(file + " is empty");
-    if (text.size() > most_bytes) return wrong(file + " is larger than the limit of 1 MiB");
-    return text;
 }
 
 std::vector<std::string> read_setting_names(const std::string& file) {

@@ -43,9 +43,6 @@ Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& m
 std::vector<std::string> warnings_of(const ZooConfig& config);
 /// Returns the names that `file` sets, in lower case. The result is empty if it is unreadable.
 std::vector<std::string> read_setting_names(const std::string& file);
-/// Returns the contents of `file`. Errors: bad_argument, if the file is empty, unreadable or larger
-/// than 1 MiB.
-Result<std::string> read_short_file(const std::string& file);
 /// Returns true if `host` is a wildcard address, such as 0.0.0.0.
 bool is_any_address(const std::string& host);
 /// Returns the endpoint at which the other servers connect to `server`.

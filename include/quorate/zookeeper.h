@@ -33,7 +33,7 @@ struct ServeTls {
     std::string key_file = {};
     std::string key_password = {};  ///< the password of key_file [ssl.keyStore.password]
     /// The file with the trusted certificates that sign client certificates, in the same formats as
-    /// key_file [ssl.trustStore.location].
+    /// key_file. They need not include a root CA [ssl.trustStore.location].
     std::string trust_file = {};
     std::string trust_password = {};  ///< the password of trust_file [ssl.trustStore.password]
     /// Whether a client certificate is required, optional or not requested. A client that presents
@@ -42,6 +42,12 @@ struct ServeTls {
     /// If true, new connections use key_file and trust_file as they were at most a second ago. If
     /// they are unusable, the server logs a warning and keeps the previous ones [client.certReload].
     bool reloads = false;
+    /// If not empty, a file whose first line replaces key_password. It is reloaded together with
+    /// key_file [ssl.keyStore.passwordPath].
+    std::string key_password_file = {};
+    /// If not empty, a file whose first line replaces trust_password. It is reloaded together with
+    /// trust_file [ssl.trustStore.passwordPath].
+    std::string trust_password_file = {};
 };
 
 /// A server metric, with the name and unit that Apache's server uses. docs/reference/metrics.md
@@ -83,8 +89,8 @@ struct ServeOptions {
     Duration most_timeout = {};
     /// The maximum number of connections from one host; 0 means no limit [maxClientCnxns].
     std::size_t most_per_address = 60;
-    /// The four-letter commands that are enabled in addition to `ruok`; "*" enables all of them
-    /// [4lw.commands.whitelist].
+    /// The four-letter commands that are enabled in addition to `ruok` and `isro`; "*" enables
+    /// all of them [4lw.commands.whitelist].
     std::vector<std::string> words = {"srvr"};
     /// The superuser, which bypasses access lists, as USER:DIGEST. If empty, there is no superuser.
     std::string super_digest = {};

@@ -40,6 +40,10 @@ zookeeper_test(responds_to_requests_at_and_over_the_size_limits every_request.py
 zookeeper_test(reports_to_health_probes_metrics_collectors_and_systemd operation.py)
 zookeeper_test(rejects_sasl_logins sasl.py)
 zookeeper_test(serves_clients_over_tls tls.py)
+foreach(check names_certificates_as_java_does trusts_each_certificate_in_the_trust_store logs_failed_handshakes
+              reloads_password_files)
+  zookeeper_test(${check} certificates.py ${check})
+endforeach()
 zookeeper_test(protects_the_port_between_servers peer_port.py)
 zookeeper_test(serves_ten_thousand_clients crowd.py)
 zookeeper_test(serves_kazoo kazoo_suite.py)

@@ -25,6 +25,7 @@ class Script:
 
     def __init__(self, seed):
         self.random = random.Random(seed)
+        self.operations_of = {}  # maps the body of each multi to its opcodes
 
     def path(self):
         special = ["/", "/zookeeper", "/zookeeper/config", "/none/at/all"]
@@ -64,12 +65,15 @@ class Script:
         return data(self.path()) + number(self.version())
 
     def multi(self):
-        body = b""
+        body, operations = b"", []
         for _ in range(self.random.randrange(5)):
             operation = self.random.choice([wire.CREATE, wire.CREATE2, wire.DELETE, wire.SET_DATA,
                                             wire.CHECK, wire.CREATE_CONTAINER])
             body += number(operation) + flag(False) + number(-1) + self.change(operation)
-        return body + number(-1) + flag(True) + number(-1)
+            operations.append(operation)
+        body += number(-1) + flag(True) + number(-1)
+        self.operations_of[body] = operations
+        return body
 
     def reads(self):
         body = b""
@@ -89,11 +93,12 @@ class Script:
         return operation, self.body(operation)
 
     def batch(self):
-        """Returns requests to pipeline. A setACL ends the batch, because Apache's server may apply it late."""
+        """Returns requests to pipeline. A setACL ends the batch, because Apache's server may apply it late. So does
+        a setWatches, whose events are compared with the ACLs after the batch."""
         batch = []
         for _ in range(self.random.choice([1, 1, 1, 4])):
             batch.append(self.request())
-            if batch[-1][0] == wire.SET_ACL:
+            if batch[-1][0] in (wire.SET_ACL, wire.SET_WATCHES, wire.SET_WATCHES2):
                 break
         return batch
 
@@ -115,7 +120,9 @@ class Script:
         if operation == w.WHO_AM_I:
             return b""
         if operation in (w.CHECK_WATCHES, w.REMOVE_WATCHES):
-            return data(self.path()) + number(self.random.choice([1, 2, 3]))
+            # In ZooKeeper 3.8, the types 1 and 2 also match one half of a recursive watch.
+            path, kind = self.path(), self.random.choice([1, 2, 3])
+            return data(path) + number(3 if path == WATCHED else kind)
         if operation == w.ADD_WATCH:
             return data(WATCHED) + number(1)
         if operation in (w.SET_WATCHES, w.SET_WATCHES2):
@@ -173,6 +180,26 @@ def show(a, b):
     print("  ours:  ", b)
 
 
+def remove_create2_stats(operations, response):
+    """Converts each create2 result of a multi to the plain create result that ZooKeeper returns before 3.9."""
+    for operation, result in zip(operations, response.get("results", [])):
+        if operation == wire.CREATE2 and result["type"] != -1:
+            assert result["type"] == wire.CREATE2
+            result["type"] = wire.CREATE
+            del result["stat"]
+
+
+def unreadable_paths(events, theirs, mine):
+    """Returns the events' paths that the caller `mine` may not read. `theirs` sends the same requests, so that the two
+    keep equal xids."""
+    paths = set()
+    for _, _, path in events:
+        theirs.call(wire.EXISTS, data(path) + flag(False))
+        if mine.call(wire.EXISTS, data(path) + flag(False))["err"] == -102:
+            paths.add(path)
+    return paths
+
+
 def run(seed, count):
     script = Script(seed)
     differences = 0
@@ -188,16 +215,22 @@ def run(seed, count):
                 batch = [(wire.AUTH, number(0) + data("digest") + data("ann:secret"))]
             expected, got = theirs.ask(who, batch), mine.ask(who, batch)
             for request, a, b in zip(batch, expected, got):
+                if request[0] == wire.MULTI and b:
+                    remove_create2_stats(script.operations_of[request[1]], b)
                 if request[0] == wire.EXISTS and a and b and (a["err"], b["err"]) == (0, -102):
                     # exists() needs read permission on our server, as on Apache's since 3.8.4.
                     unwatched = wire.Reader(request[1]).data()
-                    for side in theirs, mine:
+                    for side in (theirs, mine) if unwatched != WATCHED.encode() else ():
                         side.callers[who].call(wire.REMOVE_WATCHES, data(unwatched) + number(2))
                 elif not comparison.same(a, b):
                     differences += 1
                     print(f"{i}: caller {who}, operation {request[0]}, {request[1]}")
                     show(a, b)
             a, b = theirs.events(), mine.events()
+            if a != b and batch[-1][0] in (wire.SET_WATCHES, wire.SET_WATCHES2) and a[who] and b[who] is not None:
+                # The events of setWatches need read permission on our server, as on Apache's since 3.9.6.
+                hidden = unreadable_paths(a[who], theirs.callers[who], mine.callers[who])
+                a[who] = [event for event in a[who] if event in b[who] or event[2] not in hidden]
             if a != b:
                 differences += 1
                 print(f"{i}: events after {batch}")

@@ -228,10 +228,9 @@ void write_done(Operation operation, const registry::PartDone& done, std::size_t
     }
 }
 
-/// Returns the opcode that represents `operation` in a multi response. Some clients do not
-/// recognize every create variant there.
+/// Returns the opcode that represents `operation` in a multi response. Clients expect create2
+/// there for every create variant that returns a Stat.
 Operation opcode_in_multi(Operation operation) {
-    if (operation == Operation::create_and_stat) return Operation::create;
     return has_stat(operation) ? Operation::create_and_stat : operation;
 }
 

@@ -72,8 +72,28 @@ bool ClientRights::authenticate(std::string_view scheme, std::string_view creden
     return add(std::string(registry::super_user));
 }
 
-void ClientRights::show_certificate(std::string_view subject) {
-    (void)add(std::string(by_certificate) + std::string(subject));
+void ClientRights::show_certificate(const CertificateName& subject) {
+    std::string alias = std::string(by_certificate) + subject.openssl;
+    if (!add(std::string(by_certificate) + subject.java)) {
+        (void)add(std::move(alias));
+    } else if (subject.openssl != subject.java && alias.size() <= registry::max_identity_bytes) {
+        alias_ = std::move(alias);
+    }
+}
+
+std::vector<std::string> ClientRights::identities_with_alias() const {
+    std::vector<std::string> all = identities_;
+    if (alias_) all.push_back(*alias_);
+    return all;
+}
+
+bool ClientRights::is_redundant_alias(const registry::Access& access,
+                                      const std::vector<registry::Access>& list) const {
+    if (access.identity != alias_) return false;
+    return std::ranges::any_of(list, [&](const registry::Access& other) {
+        return other.rights == access.rights && other.identity != alias_ &&
+               other.identity.starts_with(by_certificate) && matches(other.identity);
+    });
 }
 
 bool ClientRights::has(std::string_view scheme) const {
@@ -94,16 +114,17 @@ bool ClientRights::add(std::string identity) {
     return true;
 }
 
+/// Returns true if `identity` is an address or a network that covers the client's address. It
+/// compares bits, because an IPv6 address has many spellings.
 bool ClientRights::is_in(std::string_view identity) const {
-    if (!identity.starts_with(by_address) || identity.find('/') == std::string_view::npos)
-        return false;
+    if (!identity.starts_with(by_address)) return false;
     const auto network = parse_network(identity.substr(by_address.size()));
     const auto address = parse_network(std::string_view(identities_[0]).substr(by_address.size()));
     return network && address && contains(*network, *address);
 }
 
 bool ClientRights::matches(std::string_view identity) const {
-    return identity == "world:anyone" || is_in(identity) ||
+    return identity == "world:anyone" || identity == alias_ || is_in(identity) ||
            std::find(identities_.begin(), identities_.end(), identity) != identities_.end();
 }
 
@@ -123,7 +144,8 @@ void ClientRights::add_networks(const registry::Shared<registry::AccessList>& li
                                 std::vector<std::string>& identities) const {
     if (!list) return;
     for (const registry::Access& access : list->entries) {
-        if (is_in(access.identity)) identities.push_back(access.identity);
+        const bool is_new = std::ranges::find(identities, access.identity) == identities.end();
+        if (is_new && is_in(access.identity)) identities.push_back(access.identity);
     }
 }
 
@@ -146,6 +168,8 @@ std::optional<std::vector<registry::Access>> ClientRights::read_list(RecordReade
             for (std::size_t own = 1; own < identities_.size(); ++own) {
                 if (identities_[own] != registry::super_user) list_one(identities_[own], rights);
             }
+            // A server of 0.4.0 knows this client only by its alias.
+            if (alias_) list_one(*alias_, rights);
             usable = usable && identities_.size() > 1;
             continue;
         }

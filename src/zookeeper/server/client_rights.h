@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "registry/access.h"
+#include "zookeeper/server/certificate_name.h"
 #include "zookeeper/server/records.h"
 
 namespace quorate::zookeeper {
@@ -31,9 +32,10 @@ public:
     bool authenticate(std::string_view scheme, std::string_view credentials,
                       std::string_view super_digest);
 
-    /// Adds the identity x509:SUBJECT for a client that presented a TLS certificate. Does nothing
-    /// if the identity is too long or the client has the maximum number of identities.
-    void show_certificate(std::string_view subject);
+    /// Adds the identity x509:SUBJECT, in Java's spelling, for a client that presented a TLS
+    /// certificate. OpenSSL's spelling becomes the client's alias if it differs, and its identity
+    /// if Java's is too long. Omits a spelling that is too long.
+    void show_certificate(const CertificateName& subject);
 
     /// Makes may() return true for every ACL. This does not affect the registry's own ACL check
     /// when it applies a write.
@@ -49,14 +51,20 @@ public:
 
     /// Returns the client's identities, each in the form SCHEME:ID.
     const std::vector<std::string>& identities() const { return identities_; }
-    /// Appends to `identities` each ip:ADDRESS/BITS entry of the ACL `list` whose network contains
-    /// the client's address.
+    /// Returns the identities and the alias, which the registry needs to check a write.
+    std::vector<std::string> identities_with_alias() const;
+    /// Appends to `identities` each ip entry of the ACL `list` that matches the client's address
+    /// and is not among them yet.
     void add_networks(const registry::Shared<registry::AccessList>& list,
                       std::vector<std::string>& identities) const;
+    /// Returns true if `access` names the client's alias, and `list` has the same entry for the
+    /// client's x509 identity.
+    bool is_redundant_alias(const registry::Access& access,
+                            const std::vector<registry::Access>& list) const;
 
     /// Parses an ACL from a request, expanding the scheme "auth" to the client's digest and x509
-    /// identities. Returns nullopt if the ACL is invalid, and an empty list if it is the open ACL
-    /// (all permissions for world:anyone).
+    /// identities and its alias. Returns nullopt if the ACL is invalid, and an empty list if it is
+    /// the open ACL (all permissions for world:anyone).
     std::optional<std::vector<registry::Access>> read_list(RecordReader& reader) const;
 
 private:
@@ -65,6 +73,8 @@ private:
     bool matches(std::string_view identity) const;
 
     std::vector<std::string> identities_;  ///< The first element is always the ip identity.
+    /// A second spelling of the x509 identity, which ACLs match too. It is not in `identities_`.
+    std::optional<std::string> alias_;
     bool may_do_all_ = false;
 };
 

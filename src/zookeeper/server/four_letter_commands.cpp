@@ -55,9 +55,11 @@ std::string FourLetterCommands::answer(std::string_view word) const {
     // to pass before it starts the second, which the quorum needs.
     if (word == "ruok") return "imok";
     const auto& allowed = server_.settings_.words;
+    // Clients in read-only mode send "isro" to find a server that accepts writes again.
     const bool may_be_asked =
-        std::any_of(allowed.begin(), allowed.end(),
-                    [&](const std::string& each) { return each == word || each == "*"; });
+        word == "isro" || std::any_of(allowed.begin(), allowed.end(), [&](const std::string& each) {
+            return each == word || each == "*";
+        });
     if (!may_be_asked) {
         return std::string(word) + " is not executed because it is not in the whitelist.\n";
     }

@@ -6,6 +6,16 @@
 
 namespace quorate::zookeeper {
 
+void Server::show_certificate(ConnectionId id, const CertificateName& subject) {
+    if (Client* client = find(id)) client->rights.show_certificate(subject);
+}
+
+void Server::handshake_failed(ConnectionId id, std::string_view why, base::Nanos now) {
+    if (Client* client = find(id)) {
+        refuse_login(*client, "TLS handshake failed: " + std::string(why), now);
+    }
+}
+
 /// Handles auth and SASL requests, and rejects other requests if the client lacks a required
 /// authentication. Returns true if it has responded to the request.
 bool Server::handle_authentication(Client& client, const Request& request, RecordReader& reader,

@@ -83,6 +83,8 @@ enum class Event : std::int32_t {
     children_changed = 4
 };
 inline constexpr std::int32_t connected_state = 3;
+/// In a watch event, takes the place of the change's zxid if that is unknown. It is -1 on the wire.
+inline constexpr std::uint64_t unknown_zxid = ~std::uint64_t{0};
 
 inline constexpr std::size_t longest_frame = 0xfffff;
 inline constexpr std::int32_t password_bytes = 16;

@@ -1,5 +1,7 @@
 #include "zookeeper/server/reads.h"
 
+#include <algorithm>
+
 #include "zookeeper/server/changes.h"
 
 namespace quorate::zookeeper {
@@ -83,8 +85,12 @@ Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
     const bool shows_digests = rights.may(registry::may_administer, found.node->access);
     const std::vector<registry::Access> anyone = {{"world:anyone", registry::may_do_all}};
     const auto& list = found.node->access ? found.node->access->entries : anyone;
-    writer.number(static_cast<std::int32_t>(list.size()));
+    const auto is_shown = [&](const registry::Access& access) {
+        return !rights.is_redundant_alias(access, list);
+    };
+    writer.number(static_cast<std::int32_t>(std::ranges::count_if(list, is_shown)));
     for (const registry::Access& access : list) {
+        if (!is_shown(access)) continue;
         const std::string_view identity = access.identity;
         const std::string_view scheme = identity.substr(0, identity.find(':'));
         const std::string_view id = identity.substr(scheme.size() + 1);
@@ -138,6 +144,9 @@ Code Reads::who_am_i(RecordWriter& writer) const {
 }
 
 Code Reads::read_several(RecordReader& reader, RecordWriter& writer) const {
+    // Without a limit, a small request that repeats one large znode could exhaust the memory.
+    constexpr std::size_t max_result_bytes = std::size_t{64} << 20;
+    std::size_t result_bytes = 0;
     while (true) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();
@@ -150,6 +159,8 @@ Code Reads::read_several(RecordReader& reader, RecordWriter& writer) const {
         RecordWriter part(answer);
         const Code code = this->answer(operation, reader, part);
         if (code == Code::unreadable) return code;
+        result_bytes += answer.size();
+        if (result_bytes > max_result_bytes) return Code::bad_arguments;
         write_head(code == Code::ok ? operation : Operation::failed, false, code, writer);
         if (code == Code::ok) {
             writer.append(answer);

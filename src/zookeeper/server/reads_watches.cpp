@@ -7,12 +7,20 @@ namespace {
 
 /// Converts the protocol's WatcherType to a mask of Watches::Kind. Returns 0 for an unknown type.
 std::uint8_t kinds_of_watch(std::int32_t type) {
-    constexpr std::int32_t of_children = 1;
-    constexpr std::int32_t of_data = 2;
-    constexpr std::int32_t any = 3;
-    if (type == of_children) return Watches::all_of_children;
-    if (type == of_data) return Watches::all_of_data;
-    return type == any ? Watches::all_of_children | Watches::all_of_data : 0;
+    switch (type) {
+        case 1:
+            return Watches::children;
+        case 2:
+            return Watches::data;
+        case 3:
+            return Watches::all_kinds;
+        case 4:
+            return Watches::persistent;
+        case 5:
+            return Watches::recursive;
+        default:
+            return 0;
+    }
 }
 
 }  // namespace
@@ -36,9 +44,13 @@ Code Reads::check_or_remove_watch(bool remove, RecordReader& reader) const {
 }
 
 /// Restores a client's watches after it reconnects. A one-shot watch fires immediately if its znode
-/// has changed since the last zxid that the client saw.
+/// has changed since the last zxid that the client saw. As with any event, the client is notified
+/// only if it may read the znode.
 Code Reads::set_watches(Operation operation, RecordReader& reader) const {
     const auto since = static_cast<std::uint64_t>(reader.long_number());
+    const auto fire = [&](Event event, std::string_view path, const registry::Node& node) {
+        if (rights.may(registry::may_read, node.access)) notify(connection, event, path);
+    };
     const auto each = [&](auto&& set) {
         for (std::size_t left = reader.count(4); left > 0 && !reader.broken(); --left) {
             const std::string_view path = reader.string();
@@ -47,16 +59,16 @@ Code Reads::set_watches(Operation operation, RecordReader& reader) const {
     };
     each([&](std::string_view path, const registry::Node* node) {
         if (node == nullptr) return notify(connection, Event::removed, path);
-        if (node->changed_at > since) return notify(connection, Event::data_changed, path);
+        if (node->changed_at > since) return fire(Event::data_changed, path, *node);
         watches.add(path, connection, Watches::data);
     });
     each([&](std::string_view path, const registry::Node* node) {
-        if (node != nullptr) return notify(connection, Event::created, path);
+        if (node != nullptr) return fire(Event::created, path, *node);
         watches.add(path, connection, Watches::data);
     });
     each([&](std::string_view path, const registry::Node* node) {
         if (node == nullptr) return notify(connection, Event::removed, path);
-        if (node->children_at > since) return notify(connection, Event::children_changed, path);
+        if (node->children_at > since) return fire(Event::children_changed, path, *node);
         watches.add(path, connection, Watches::children);
     });
     if (operation == Operation::set_watches_of_all_kinds) {

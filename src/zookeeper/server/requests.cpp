@@ -185,7 +185,7 @@ void Server::ask_store(Client& client) {
 }
 
 void Server::ask_for_changes(Client& client, const Request& request, std::uint64_t number) {
-    Store::Asker asker{client.session.id, client.rights.identities()};
+    Store::Asker asker{client.session.id, client.rights.identities_with_alias()};
     for (const registry::Part& part : request.changes.parts) {
         const std::string_view path = path_of(part);
         const registry::Node* node = store_.tree().find(path);

@@ -14,7 +14,7 @@ Server::Server(Store& store, Settings settings)
       refusals_(settings_.on_refusal),
       metrics_at_(settings_.on_metrics ? base::Nanos() : base::never) {
     notify_missed_ = [this](ConnectionId connection, Event event, std::string_view path) {
-        send_watch_event(connection, event, path, store_.changed_at());
+        send_watch_event(connection, event, path, unknown_zxid);
     };
 }
 
@@ -35,10 +35,6 @@ void Server::turned_away(std::string_view address, std::size_t most, base::Nanos
         address,
         "too many connections from that address (maxClientCnxns is " + std::to_string(most) + ')',
         now);
-}
-
-void Server::show_certificate(ConnectionId id, std::string_view subject) {
-    if (Client* client = find(id)) client->rights.show_certificate(subject);
 }
 
 void Server::disconnected(ConnectionId id) {

@@ -42,7 +42,9 @@ public:
     /// maximum of `most` connections.
     void turned_away(std::string_view address, std::size_t most, base::Nanos now);
     /// Records that the client presented a TLS certificate with this subject.
-    void show_certificate(ConnectionId id, std::string_view subject);
+    void show_certificate(ConnectionId id, const CertificateName& subject);
+    /// Counts and logs a failed TLS handshake. `why` must not contain text from the client.
+    void handshake_failed(ConnectionId id, std::string_view why, base::Nanos now);
     void receive(ConnectionId id, std::string_view bytes, base::Nanos now);
     /// Returns false if the caller should stop reading from the connection, for example because too
     /// many requests or unsent responses are pending.

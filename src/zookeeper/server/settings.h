@@ -19,7 +19,8 @@ struct Settings {
     base::Nanos tick = std::chrono::seconds(3);
     base::Nanos least_timeout{};  ///< The minimum session timeout; 0 means 2 ticks.
     base::Nanos most_timeout{};   ///< The maximum session timeout; 0 means 20 ticks.
-    /// The enabled four-letter commands; "*" enables all of them. "ruok" is always enabled.
+    /// The enabled four-letter commands; "*" enables all of them. "ruok" and "isro" are always
+    /// enabled.
     std::vector<std::string> words = {"srvr"};
     /// The super user's USER:DIGEST, or empty if there is no super user.
     std::string super_digest;

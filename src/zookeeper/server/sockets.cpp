@@ -226,6 +226,9 @@ void Sockets::receive_sealed(ConnectionId id, Connection& connection, std::strin
             server_.show_certificate(id, *subject);
         }
     }
+    if (!was_open && !connection.tls->failure().empty()) {
+        server_.handshake_failed(id, connection.tls->failure(), now);
+    }
     if (!plain_.empty()) server_.receive(id, plain_, now);
     write(id, now);  // also sends handshake messages
     if (!goes_on && connections_.contains(id)) close(id);

@@ -98,12 +98,21 @@ bool take_trusted(SSL_CTX* context, const ServeTls& settings) {
         return SSL_CTX_load_verify_locations(context, settings.trust_file.c_str(), nullptr) == 1;
     }
     const auto bag = open_bag(settings.trust_file, settings.trust_password);
-    if (!bag || !bag->others) return false;
+    if (!bag || (!bag->own && !bag->others)) return false;
     X509_STORE* const trusted = SSL_CTX_get_cert_store(context);
+    if (bag->own && X509_STORE_add_cert(trusted, bag->own.get()) != 1) return false;
     for (int i = 0; i < sk_X509_num(bag->others.get()); ++i) {
         if (X509_STORE_add_cert(trusted, sk_X509_value(bag->others.get(), i)) != 1) return false;
     }
     return true;
+}
+
+/// Returns the cause of the protocol error that has just occurred on `stream`.
+const char* describe_failure(const SSL* stream) {
+    const long verified = SSL_get_verify_result(stream);
+    if (verified != X509_V_OK) return X509_verify_cert_error_string(verified);
+    const char* const reason = ERR_reason_error_string(ERR_peek_error());
+    return reason != nullptr ? reason : "protocol error";
 }
 
 }  // namespace
@@ -133,6 +142,8 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     if (!take_trusted(context, settings)) {
         return unusable(settings.trust_file, "the trust store for client certificates");
     }
+    // As in Java, every certificate in the trust store is a trust anchor, even if it is not a root.
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
     const bool needed = settings.certificates == Certificates::needed;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (needed ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                        nullptr);
@@ -167,6 +178,7 @@ bool TlsStream::take(std::string_view received, std::string& plain) {
             continue;
         }
         const int why = SSL_get_error(stream_.get(), got);
+        if (why == SSL_ERROR_SSL) failure_ = describe_failure(stream_.get());
         collect();
         ERR_clear_error();
         return why == SSL_ERROR_WANT_READ;
@@ -196,14 +208,9 @@ void TlsStream::collect() {
     (void)BIO_reset(out);
 }
 
-std::optional<std::string> TlsStream::find_client() const {
+std::optional<CertificateName> TlsStream::find_client() const {
     const Certificate shown(stream_ ? SSL_get1_peer_certificate(stream_.get()) : nullptr);
-    const File text(BIO_new(BIO_s_mem()));
-    if (!shown || !text) return std::nullopt;
-    X509_NAME_print_ex(text.get(), X509_get_subject_name(shown.get()), 0, XN_FLAG_RFC2253);
-    char* bytes = nullptr;
-    const long size = BIO_get_mem_data(text.get(), &bytes);
-    return std::string(bytes, static_cast<std::size_t>(size));
+    return shown ? subject_of(*shown) : std::nullopt;
 }
 
 #else
@@ -227,7 +234,7 @@ bool TlsStream::is_open() const {
 void TlsStream::seal(std::string_view) {}
 void TlsStream::send_close_notify() {}
 void TlsStream::collect() {}
-std::optional<std::string> TlsStream::find_client() const {
+std::optional<CertificateName> TlsStream::find_client() const {
     return std::nullopt;
 }
 

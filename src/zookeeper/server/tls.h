@@ -19,6 +19,7 @@
 
 #include "quorate/result.h"
 #include "quorate/zookeeper.h"
+#include "zookeeper/server/certificate_name.h"
 
 struct ssl_ctx_st;
 struct ssl_st;
@@ -28,7 +29,7 @@ namespace quorate::zookeeper {
 class TlsContext {
 public:
     /// Loads the key and certificate files. Returns bad_argument, with the file name in the
-    /// message, if a file is unusable.
+    /// message, if a file is unusable. The caller must have read the password files.
     static Result<std::shared_ptr<const TlsContext>> load(const ServeTls& settings);
     /// Returns whether the server's certificate is valid now, by this host's clock.
     bool is_valid_now() const;
@@ -48,6 +49,9 @@ public:
     /// Decrypts `received` and appends the result to `plain`. Returns false if the connection must
     /// be closed after the bytes in waiting() are sent.
     bool take(std::string_view received, std::string& plain);
+    /// Returns the protocol error that made take() fail, or an empty view if there was none. The
+    /// text is one of OpenSSL's constants, and contains no input from the client.
+    std::string_view failure() const { return failure_; }
     /// Returns true once the handshake is complete, after which seal() may be called.
     bool is_open() const;
     void seal(std::string_view bytes);
@@ -57,9 +61,8 @@ public:
     std::string_view waiting() const { return std::string_view(out_).substr(written_); }
     void written(std::size_t bytes);
 
-    /// Returns the subject of the client's certificate in RFC 2253 format, or nullopt if the client
-    /// presented no certificate.
-    std::optional<std::string> find_client() const;
+    /// Returns the subject of the client's certificate, or nullopt if the client presented none.
+    std::optional<CertificateName> find_client() const;
 
 private:
     struct Free {
@@ -70,6 +73,7 @@ private:
     std::unique_ptr<ssl_st, Free> stream_;
     std::string out_;  ///< Encrypted output. Bytes from offset `written_` on are not yet sent.
     std::size_t written_ = 0;
+    std::string_view failure_;
 };
 
 }  // namespace quorate::zookeeper

@@ -91,20 +91,19 @@ void Watches::trigger(const registry::Recorded& change, const Notify& notify) {
                                                             : Event::removed;
     notified_.clear();
     const auto kinds = static_cast<std::uint8_t>(
-        change.what == What::removed ? all_of_data | all_of_children : all_of_data);
+        change.what == What::removed ? all_kinds : data | persistent | recursive);
     fire(path, kinds, event, path, notify);
-    if (recursive_ > 0) fire_on_ancestors(path, kinds & recursive, event, notify);
+    if (recursive_ > 0) fire_on_ancestors(path, event, notify);
     if (change.what == What::data_changed) return;
     notified_.clear();
     const std::string_view above = registry::parent_of(path);
-    fire(above, children | persistent_children, Event::children_changed, above, notify);
+    fire(above, children | persistent, Event::children_changed, above, notify);
 }
 
-void Watches::fire_on_ancestors(std::string_view path, std::uint8_t kinds, Event event,
-                                const Notify& notify) {
+void Watches::fire_on_ancestors(std::string_view path, Event event, const Notify& notify) {
     for (std::string_view above = path; above != "/";) {
         above = registry::parent_of(above);
-        fire(above, kinds, event, path, notify);
+        fire(above, recursive, event, path, notify);
     }
 }
 

@@ -20,22 +20,15 @@ namespace quorate::zookeeper {
 
 class Watches {
 public:
-    /// Watch types, as bit flags. `data` and `children` are one-shot watches. A persistent or
-    /// recursive watch has a data bit and a children bit: clients set both together but may remove
-    /// them separately.
+    /// Watch types, as bit flags. `data` and `children` are one-shot watches. A connection can have
+    /// all four on one path, and each is added, fired and removed independently.
     enum Kind : std::uint8_t {
-        data = 1,      ///< Fires when the znode is created or deleted, or its data is set.
-        children = 2,  ///< Fires when the znode is deleted, or a child is created or deleted.
-        persistent_data = 4,
-        persistent_children = 8,
-        /// Fires on the same changes as `data`, to the znode or any descendant.
-        recursive_data = 16,
-        recursive_children = 32,  ///< Fires when the znode or a descendant is deleted.
-        persistent = persistent_data | persistent_children,
-        recursive = recursive_data | recursive_children,
-        all_of_data = data | persistent_data | recursive_data,
-        all_of_children = children | persistent_children | recursive_children,
+        data = 1,        ///< Fires when the znode is created or deleted, or its data is set.
+        children = 2,    ///< Fires when the znode is deleted, or a child is created or deleted.
+        persistent = 4,  ///< Fires on the same changes as `data` and `children`.
+        recursive = 8,   ///< Fires on the same changes as `data`, to the znode or any descendant.
     };
+    static constexpr std::uint8_t all_kinds = data | children | persistent | recursive;
     using Notify = std::function<void(ConnectionId connection, Event event, std::string_view path)>;
 
     void add(std::string_view path, ConnectionId connection, Kind kind);
@@ -75,8 +68,7 @@ private:
     /// one-shot watches among them.
     void fire(std::string_view path, std::uint8_t kinds, Event event, std::string_view about,
               const Notify& notify);
-    void fire_on_ancestors(std::string_view path, std::uint8_t kinds, Event event,
-                           const Notify& notify);
+    void fire_on_ancestors(std::string_view path, Event event, const Notify& notify);
     Watcher* find(std::string_view path, ConnectionId connection);
     void drop(ByPath::iterator entry, std::size_t index);
     void let_go(const Entry* entry, ConnectionId connection);

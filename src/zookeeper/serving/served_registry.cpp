@@ -122,9 +122,8 @@ Result<std::uint16_t> ServedRegistry::listen(const ServeOptions& options, bool t
         return port;
     };
     if (options.tls.port != 0) {
-        if (options.tls.reloads) reloader_.emplace(options.tls);
-        const auto context =
-            reloader_ ? reloader_->load() : zookeeper::TlsContext::load(options.tls);
+        const auto context = reloader_.emplace(options.tls).load();
+        if (!options.tls.reloads) reloader_.reset();
         if (!context) return context.error();
         const auto port = open(options.tls.host, options.tls.port, *context);
         if (!port || options.tls.alone) return port;

@@ -2,12 +2,34 @@
 
 #include <sys/stat.h>
 
+#include <utility>
+
+#include "support/short_file.h"
+
 namespace quorate::serving {
+
+namespace {
+
+/// Returns `settings` with the passwords that its password files hold now.
+Result<ServeTls> with_current_passwords(ServeTls settings) {
+    for (const auto& [file, password] :
+         {std::pair(&settings.key_password_file, &settings.key_password),
+          std::pair(&settings.trust_password_file, &settings.trust_password)}) {
+        if (file->empty()) continue;
+        const auto line = support::read_password_file(*file);
+        if (!line) return line.error();
+        *password = *line;
+    }
+    return settings;
+}
+
+}  // namespace
 
 /// Returns a text that changes whenever one of the files is written, replaced or made readable.
 std::string TlsReloader::stat_files() const {
     std::string text;
-    for (const std::string* file : {&settings_.key_file, &settings_.trust_file}) {
+    for (const std::string* file : {&settings_.key_file, &settings_.trust_file,
+                                    &settings_.key_password_file, &settings_.trust_password_file}) {
         struct stat state {};
         (void)stat(file->c_str(), &state);
         text += std::to_string(state.st_ino) + ' ' + std::to_string(state.st_size) + ' ' +
@@ -19,7 +41,9 @@ std::string TlsReloader::stat_files() const {
 
 TlsReloader::Loaded TlsReloader::load() {
     attempted_ = stat_files();
-    Loaded loaded = zookeeper::TlsContext::load(settings_);
+    const auto settings = with_current_passwords(settings_);
+    if (!settings) return settings.error();
+    Loaded loaded = zookeeper::TlsContext::load(*settings);
     if (!loaded) return loaded;
     if (current_ && current_->is_valid_now() && !(*loaded)->is_valid_now()) {
         return Error{ErrorCode::bad_argument, "the certificate in " + settings_.key_file +

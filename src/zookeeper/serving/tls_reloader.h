@@ -1,4 +1,5 @@
-// Reloads a server's certificate and trust store when their files change (ServeTls::reloads).
+// Loads a server's certificate, trust store and their passwords, and reloads them when their files
+// change (ServeTls::reloads).
 //
 //   if (const auto loaded = reloader.poll(now); loaded && *loaded) use(**loaded);
 //
@@ -20,8 +21,8 @@ public:
 
     explicit TlsReloader(ServeTls settings) : settings_(std::move(settings)) {}
 
-    /// Loads the files as TlsContext::load() does. Also fails if a certificate that is not valid
-    /// now would replace one that is.
+    /// Reads the password files, and calls TlsContext::load(). Also fails if a certificate that is
+    /// not valid now would replace one that is.
     Loaded load();
     /// Returns the result of load() if a file has changed since the last attempt, or if a repeated
     /// attempt succeeds. Otherwise returns nullopt. Checks the files at most once a second.

@@ -73,7 +73,7 @@ TEST(ZooKeeperLogins, MustPrecedeAnyRequestIfRequired) {
     EXPECT_EQ(again.call(Operation::exists, path_body("/a")).code, lacks_a_login)
         << "a login is of a connection";
     Caller certified(plant);
-    plant.server.show_certificate(certified.id(), "CN=bob");
+    plant.server.show_certificate(certified.id(), {"CN=bob", "CN=bob"});
     certified.greet();
     EXPECT_EQ(certified.call(Operation::exists, path_body("/a")).code, Code::ok);
 }
@@ -107,6 +107,33 @@ TEST(ZooKeeperLogins, AreNotNeededIfAclChecksAreSkipped) {
     EXPECT_EQ(caller.call(Operation::who_am_i, {}).reader().number(), 1) << "its address alone";
     EXPECT_EQ(caller.call(Operation::create, create_body("/mine", "", 0, "auth", "")).code,
               Code::unusable_access_list);
+}
+
+TEST(ZooKeeperLogins, AuthSchemeAlsoStoresTheCertificateNameThatOlderServersKnow) {
+    Plant plant;
+    Caller owner(plant);
+    plant.server.show_certificate(owner.id(), {"STREET=A", "street=A"});
+    owner.greet();
+    owner.call(Operation::create, create_body("/own", "", 0, "auth", ""));
+    EXPECT_EQ(plant.store.tree().find("/own")->access->entries,
+              (std::vector<registry::Access>{{"x509:STREET=A"}, {"x509:street=A"}}));
+    const Heard shown = owner.call(Operation::get_access, path_body("/own"));
+    EXPECT_EQ(shown.reader().number(), 1);
+    EXPECT_NE(shown.body.find("STREET=A"), std::string::npos);
+    owner.call(Operation::create, create_body("/old", "", 0, "x509", "street=A"));
+    EXPECT_EQ(owner.call(Operation::get_access, path_body("/old")).reader().number(), 1);
+}
+
+TEST(ZooKeeperLogins, CertificateKeepsOneSpellingIfTheOtherIsTooLong) {
+    const std::string too_long = "CN=" + std::string(1024, 'a');
+    for (const CertificateName& name :
+         {CertificateName{too_long, "CN=a"}, CertificateName{"CN=a", too_long}}) {
+        ClientRights rights("10.0.0.7");
+        rights.show_certificate(name);
+        EXPECT_TRUE(rights.has("x509"));
+        EXPECT_EQ(rights.identities_with_alias(),
+                  (std::vector<std::string>{"ip:10.0.0.7", "x509:CN=a"}));
+    }
 }
 
 TEST(ZooKeeperRefusals, AreDeduplicatedAndLimitedToTenLogLinesAMinute) {

@@ -37,6 +37,10 @@ Part next_part(RecordReader& reader) {
     return {reader.number(), reader.flag(), reader.number()};
 }
 
+void skip_stat(RecordReader& reader) {
+    for (int word = 0; word < 68 / 4; ++word) reader.number();
+}
+
 std::string credentials(std::string_view user_and_password) {
     std::string body;
     RecordWriter writer(body);
@@ -121,10 +125,9 @@ TEST_F(ZooKeeperRequests, MultiIsAtomic) {
                                  .end();
     const Heard done = caller.call(Operation::several, good);
     RecordReader reader(done.body);
-    // In a multi response, a create2 result has the type of a plain create, which all clients
-    // support, and contains only the path.
-    EXPECT_EQ(next_part(reader).type, 1);
+    EXPECT_EQ(next_part(reader).type, 15);
     EXPECT_EQ(reader.string(), "/a");
+    skip_stat(reader);
     EXPECT_EQ(next_part(reader).type, 13);
     EXPECT_EQ(next_part(reader).type, 5);
 
@@ -144,6 +147,62 @@ TEST_F(ZooKeeperRequests, MultiIsAtomic) {
     }
     EXPECT_TRUE(next_part(reader).is_last);
     EXPECT_EQ(caller.call(Operation::exists, path_body("/b")).code, Code::no_node);
+}
+
+TEST_F(ZooKeeperRequests, MultiReturnsAStatForEveryCreateExceptThePlainOne) {
+    constexpr std::int32_t container = 4;
+    const Heard done = caller.call(
+        Operation::several, Several()
+                                .add(Operation::create, create_body("/plain"))
+                                .add(Operation::create_and_stat, create_body("/a", "data"))
+                                .add(Operation::create_container, create_body("/b", "", container))
+                                .end());
+    RecordReader reader = done.reader();
+    EXPECT_EQ(next_part(reader).type, 1);
+    EXPECT_EQ(reader.string(), "/plain");
+    for (const std::string_view path : {"/a", "/b"}) {
+        EXPECT_EQ(next_part(reader).type, 15);
+        EXPECT_EQ(reader.string(), path);
+        EXPECT_EQ(reader.rest().substr(0, 68),
+                  caller.call(Operation::exists, path_body(path)).body);
+        skip_stat(reader);
+    }
+    EXPECT_TRUE(next_part(reader).is_last);
+}
+
+TEST_F(ZooKeeperRequests, MultiReadFailsIfItsResultsExceed64MiB) {
+    caller.call(Operation::create, create_body("/a", std::string(1'000'000, 'x')));
+    const auto read = [&](int count) {
+        Several several;
+        for (int i = 0; i < count; ++i) several.add(Operation::get_data, path_body("/a"));
+        return caller.call(Operation::several_reads, several.end()).code;
+    };
+    EXPECT_EQ(read(68), Code::bad_arguments);
+    EXPECT_EQ(read(67), Code::ok);
+}
+
+TEST_F(ZooKeeperRequests, CheckOutsideAMultiIsUnimplemented) {
+    EXPECT_EQ(caller.call(Operation::check, remove_body("/")).code, Code::unknown_operation);
+}
+
+TEST_F(ZooKeeperRequests, AclMatchesAnySpellingOfAnIpv6Address) {
+    caller.call(Operation::create, create_body("/a", "", 0, "ip", "FD00:0:0:0:0:0:0:7"));
+    for (const auto& [address, code] :
+         {std::pair("fd00::7", Code::ok), std::pair("fd00::8", Code::no_access)}) {
+        Caller client(plant, address);
+        client.greet();
+        EXPECT_EQ(client.call(Operation::get_data, path_body("/a")).code, code);
+        EXPECT_EQ(client.call(Operation::set_data, set_body("/a", "x")).code, code);
+    }
+}
+
+TEST(ZooKeeperRights, AddEachNetworkToAWriteOnlyOnce) {
+    const ClientRights rights("10.0.0.7");
+    const auto list = registry::Shared<registry::AccessList>::make(
+        std::vector<registry::Access>{{"ip:10.0.0.7"}, {"ip:10.0.0.0/8"}, {"ip:11.0.0.0/8"}});
+    std::vector<std::string> identities = rights.identities();
+    for (int part = 0; part < 2; ++part) rights.add_networks(list, identities);
+    EXPECT_EQ(identities, (std::vector<std::string>{"ip:10.0.0.7", "ip:10.0.0.0/8"}));
 }
 
 TEST_F(ZooKeeperRequests, EmptyMultiCompletesEvenIfTheStoreIsStalled) {

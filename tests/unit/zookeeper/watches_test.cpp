@@ -38,6 +38,30 @@ struct ZooKeeperWatches : testing::Test {
         writer.number(mode);
         EXPECT_EQ(caller.call(Operation::add_watch, body).code, Code::ok);
     }
+    /// The protocol's WatcherType.
+    enum Type : std::int32_t { children = 1, data, any, persistent, recursive };
+    Code check_watch(std::string_view path, std::int32_t type) {
+        return caller.call(Operation::check_watches, remove_body(path, type)).code;
+    }
+    Code remove_watch(std::string_view path, std::int32_t type) {
+        return caller.call(Operation::remove_watches, remove_body(path, type)).code;
+    }
+    void set_watch(std::string_view path, Type type) {
+        if (type >= persistent) return add_watch(path, type - persistent);
+        const Operation read = type == data ? Operation::get_data : Operation::get_children;
+        EXPECT_EQ(caller.call(read, path_body(path, true)).code, Code::ok);
+    }
+    /// Restores a data watch, an exists watch and a child watch on `path`, as seen at zxid 0.
+    void restore_watches(std::string_view path) {
+        std::string body;
+        RecordWriter writer(body);
+        writer.long_number(0);
+        for (int list = 0; list < 3; ++list) {
+            writer.number(1);
+            writer.bytes(path);
+        }
+        caller.ask(Operation::set_watches, body);
+    }
 
     Plant plant;
     Caller caller{plant};
@@ -80,6 +104,73 @@ TEST_F(ZooKeeperWatches, RecursiveWatchFiresForDescendants) {
                                          {Event::created, "/a/b"},
                                          {Event::data_changed, "/a/b"},
                                          {Event::removed, "/a/b"}}));
+}
+
+TEST_F(ZooKeeperWatches, EachTypeIsCheckedAndRemovedOnItsOwn) {
+    other.call(Operation::create, create_body("/a"));
+    const auto types = {children, data, persistent, recursive};
+    for (const Type removed : types) {
+        for (const Type type : types) set_watch("/a", type);
+        EXPECT_EQ(remove_watch("/a", removed), Code::ok);
+        EXPECT_EQ(remove_watch("/a", removed), Code::no_watch);
+        for (const Type type : types) {
+            EXPECT_EQ(check_watch("/a", type), type == removed ? Code::no_watch : Code::ok)
+                << "type " << type << " after the removal of " << removed;
+        }
+        EXPECT_EQ(remove_watch("/a", any), Code::ok);
+        EXPECT_EQ(check_watch("/a", any), Code::no_watch);
+    }
+    for (const std::int32_t unknown : {0, 6}) {
+        EXPECT_EQ(remove_watch("/a", unknown), Code::unreadable);
+    }
+}
+
+TEST_F(ZooKeeperWatches, PersistentWatchOutlastsTheRemovalOfOtherTypes) {
+    other.call(Operation::create, create_body("/a"));
+    set_watch("/a", persistent);
+    for (const Type type : {children, data, recursive}) {
+        set_watch("/a", type);
+        remove_watch("/a", type);
+    }
+    other.call(Operation::set_data, set_body("/a", "1"));
+    other.call(Operation::create, create_body("/a/b"));
+    EXPECT_EQ(told(),
+              (std::vector<Told>{{Event::data_changed, "/a"}, {Event::children_changed, "/a"}}));
+}
+
+TEST_F(ZooKeeperWatches, RecursiveWatchOutlastsTheRemovalOfOtherTypes) {
+    other.call(Operation::create, create_body("/a"));
+    set_watch("/a", recursive);
+    for (const Type type : {children, data, persistent}) {
+        set_watch("/a", type);
+        remove_watch("/a", type);
+    }
+    other.call(Operation::create, create_body("/a/b"));
+    other.call(Operation::remove, remove_body("/a/b"));
+    EXPECT_EQ(told(), (std::vector<Told>{{Event::created, "/a/b"}, {Event::removed, "/a/b"}}));
+    EXPECT_EQ(remove_watch("/a", recursive), Code::ok);
+    other.call(Operation::create, create_body("/a/b"));
+    EXPECT_TRUE(told().empty());
+}
+
+TEST_F(ZooKeeperWatches, EventCarriesTheZxidOfItsChangeUnlessTheChangeWasMissed) {
+    set_watch("/a", persistent);
+    const std::int64_t created_at = other.call(Operation::create, create_body("/a")).zxid;
+    other.call(Operation::create, create_body("/b"));
+    EXPECT_EQ(caller.next().zxid, created_at);
+    restore_watches("/b");
+    const Heard missed = caller.next();
+    EXPECT_EQ(missed.xid, event_xid);
+    EXPECT_EQ(missed.zxid, -1);
+}
+
+TEST_F(ZooKeeperWatches, SetWatchesReportsNoChangeWithoutReadPermission) {
+    other.call(Operation::create, create_body("/open"));
+    other.call(Operation::create, create_body("/secret", "", 0, "digest", "ann:abc"));
+    restore_watches("/open");
+    EXPECT_EQ(told().size(), 3u);
+    restore_watches("/secret");
+    EXPECT_TRUE(told().empty());
 }
 
 TEST_F(ZooKeeperWatches, SetWatchesReportsMissedChanges) {

@@ -33,6 +33,12 @@ TEST(FourLetterCommands, RuokSucceedsWithoutAQuorum) {
     EXPECT_EQ(answer_to(plant, "srvr").find("Mode: "), std::string::npos);
 }
 
+TEST(FourLetterCommands, IsroNeedsNoWhitelistEntry) {
+    Plant plant;
+    EXPECT_EQ(answer_to(plant, "isro"), "rw");
+    EXPECT_NE(answer_to(plant, "mntr").find("whitelist"), std::string::npos);
+}
+
 TEST(FourLetterCommands, MntrKeepsTheEphemeralCountCorrectAsNodesAndSessionsChange) {
     constexpr std::int32_t ephemeral = 1;
     Plant plant(with_all_words());
