@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "registry/access.h"
 #include "registry/path.h"
 
 namespace quorate::registry {
@@ -31,7 +32,10 @@ public:
 private:
     /// Adds `node` to the page. Returns false, without adding it, if the page is full.
     bool add(const Node& node) {
-        const std::string_view data = view(node.data).substr(0, max_data_bytes_);
+        // A reader has no identity, so it gets only data that anyone may read. Other data must not
+        // count either: by varying its limits, the reader could find the size from the page's end.
+        const bool is_readable = permits(node.access, may_read, {});
+        const std::string_view data = view(node.data).substr(0, is_readable ? max_data_bytes_ : 0);
         const bool full = nodes_ == wanted_.max_nodes || bytes_ + data.size() > wanted_.max_bytes;
         if (nodes_ > 0 && full) return false;
         ++nodes_;

@@ -92,5 +92,22 @@ TEST(Pages, EndInsideOrBetweenSubtreesAndCountOnlyTheWantedData) {
     EXPECT_EQ(found, "/a= /a/1=1 /a/2=1 /b=1234 ");
 }
 
+TEST(Pages, NeitherPassNorCountDataThatIsNotWorldReadable) {
+    Registry registry;
+    const Part parts[] = {
+        Create{.path = "/a", .data = Payload("1234")},
+        Create{.path = "/b", .data = Payload("secret"), .access = {{"name:ann", may_do_all}}}};
+    (void)registry.apply({.at = 1}, parts);
+    const Subtree subtrees[] = {{"/a"}, {"/b"}};
+    std::string found;
+    const PageEnd end =
+        read_subtrees(registry.tree(), {subtrees, {}, 10, 4},
+                      [&](const std::string& path, const Node&, std::string_view data) {
+                          found += path + '=' + std::string(data) + ' ';
+                      });
+    EXPECT_EQ(end, (PageEnd{2, false}));
+    EXPECT_EQ(found, "/a=1234 /b= ");
+}
+
 }  // namespace
 }  // namespace quorate::registry
