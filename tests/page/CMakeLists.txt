@@ -4,9 +4,9 @@ find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
-set(kinds data metrics network server standby terminal)
+set(kinds data metrics server standby terminal)
 if(NOT QUORATE_SANITIZE)
-  list(APPEND kinds browser failures partition)  # under a sanitizer, the HTTP tests cover the same server code
+  list(APPEND kinds browser failures network partition)  # under a sanitizer, the other tests cover the same server code
 endif()
 set(environment QUORATE=$<TARGET_FILE:quorate_cli> QUORATE_HAS_ZLIB=$<BOOL:${QUORATE_ZLIB_FOUND}>
                 PYTHONPATH=${PROJECT_BINARY_DIR}/python)  # the holders of a budget use the Python package

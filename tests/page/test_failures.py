@@ -192,4 +192,7 @@ def test_names_the_clock_of_a_due_time(browser: Browser, plant: Plant, clock: st
     show(browser, plant, 1)
     at_ms = ada.ask("request-action majority 60000 3600000 close breaker 7")["at_ns"] // 10**6
     browser.shows("#actions .due", words)
-    browser.shows("#actions .due", str(at_ms // 100000) if clock == "group" else time_of_day(at_ms))
+    if clock == "group":
+        assert float(browser.text("#actions .due").split()[2]) == pytest.approx(at_ms / 1000, abs=0.1)
+    else:
+        browser.shows("#actions .due", time_of_day(at_ms))
