@@ -1,5 +1,6 @@
 #include "quorate/recipes/update.h"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -21,6 +22,7 @@ public:
     struct Update {
         Edit edit;
         Completion done;
+        std::uint64_t sequence;  ///< the position in the order of the calls
     };
 
     /// Returns the node's queue, which is new unless an update is unfinished.
@@ -38,7 +40,11 @@ public:
         all().queues.erase({&registry_, path_});
     }
 
-    void push(Update next) {
+    void push(const Edit& edit, const Completion& done) {
+        Update next{edit, done, pushed_++};
+        // Bypass advance(), which is not reentrant: outside a handler, `edit` or `done` may start
+        // another update of this node and dispatch until it completes.
+        if (waiting_.empty() && writing_ == 0) return start(std::move(next));
         waiting_.push_back(std::move(next));
         advance();
     }
@@ -103,7 +109,10 @@ private:
     void finish(const Update& written, const RequestDone& outcome) {
         --writing_;
         if (recipes::lost_race(outcome)) {
-            waiting_.push_front(written);
+            // Several writes can be outstanding after a failure. Their retries keep their order.
+            waiting_.insert(
+                std::ranges::upper_bound(waiting_, written.sequence, {}, &Update::sequence),
+                written);
             return advance();
         }
         // A failure can take 15 s, so the waiting updates must not fail one after the other.
@@ -119,17 +128,18 @@ private:
 
     Registry& registry_;
     const std::string path_;
-    std::deque<Update> waiting_;
+    std::deque<Update> waiting_;  ///< sorted by sequence
+    std::uint64_t pushed_ = 0;
     std::size_t writing_ = 0;  ///< the number of outstanding writes
-    std::size_t released_ =
-        0;  ///< how many of `waiting_` may start although a write is outstanding
+    /// How many of `waiting_` may start although a write is outstanding.
+    std::size_t released_ = 0;
     bool is_advancing_ = false;
 };
 
 }  // namespace
 
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
-    UpdateQueue::of(registry, path)->push({edit, done});
+    UpdateQueue::of(registry, path)->push(edit, done);
 }
 
 void add(Registry& registry, const std::string& path, std::int64_t amount,

@@ -47,6 +47,35 @@ TEST(QueuedUpdates, ContinueAfterAnExceptionFromAnEditOrACompletion) {
     EXPECT_TRUE(room.await([&] { return registry.find("/text").data() == "abc"; }));
 }
 
+TEST(QueuedUpdates, KeepTheirOrderAfterOneIsRejected) {
+    Room room(1);
+    Group& group = room[0].group;
+    Registry& registry = group.registry();
+    ASSERT_TRUE(group.await(registry.create("/text")));
+    int failed = 0;
+    int succeeded = 0;
+    const auto count = [&](const RequestDone& done) { ++(done.ok() ? succeeded : failed); };
+    update(registry, "/text", appending("a"), count);
+    update(registry, "/text", appending(std::string(17 << 20, 'x')), count);  // too large
+    for (const char* text : {"b", "c", "d", "e"}) update(registry, "/text", appending(text), count);
+    ASSERT_TRUE(room.await([&] { return failed + succeeded == 6; }));
+    EXPECT_EQ(failed, 1);
+    EXPECT_EQ(registry.find("/text").data(), "abcde");
+}
+
+TEST(QueuedUpdates, AnEditCanWaitForAnotherUpdateOfItsNode) {
+    Room room(1);
+    Registry& registry = room[0].group.registry();
+    update(registry, "/text", [&](const std::string& now) {
+        if (now.empty()) {
+            update(registry, "/text", appending("a"));
+            EXPECT_TRUE(room.await([&] { return registry.find("/text").exists(); }));
+        }
+        return now + "b";
+    });
+    EXPECT_TRUE(room.await([&] { return registry.find("/text").data() == "ab"; }));
+}
+
 TEST(QueuedUpdates, FailTogetherWithoutALeader) {
     Room room;
     Registry& registry = room.add({.size = 3}).group.registry();
