@@ -144,8 +144,7 @@ void ClientRights::add_networks(const registry::Shared<registry::AccessList>& li
                                 std::vector<std::string>& identities) const {
     if (!list) return;
     for (const registry::Access& access : list->entries) {
-        const bool is_new = std::ranges::find(identities, access.identity) == identities.end();
-        if (is_new && is_in(access.identity)) identities.push_back(access.identity);
+        if (is_in(access.identity)) identities.push_back(access.identity);
     }
 }
 

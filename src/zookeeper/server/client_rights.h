@@ -53,8 +53,8 @@ public:
     const std::vector<std::string>& identities() const { return identities_; }
     /// Returns the identities and the alias, which the registry needs to check a write.
     std::vector<std::string> identities_with_alias() const;
-    /// Appends to `identities` each ip entry of the ACL `list` that matches the client's address
-    /// and is not among them yet.
+    /// Appends to `identities` each ip entry of the ACL `list` that matches the client's address.
+    /// The store removes duplicates.
     void add_networks(const registry::Shared<registry::AccessList>& list,
                       std::vector<std::string>& identities) const;
     /// Returns true if `access` names the client's alias, and `list` has the same entry for the

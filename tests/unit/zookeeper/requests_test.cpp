@@ -196,15 +196,6 @@ TEST_F(ZooKeeperRequests, AclMatchesAnySpellingOfAnIpv6Address) {
     }
 }
 
-TEST(ZooKeeperRights, AddEachNetworkToAWriteOnlyOnce) {
-    const ClientRights rights("10.0.0.7");
-    const auto list = registry::Shared<registry::AccessList>::make(
-        std::vector<registry::Access>{{"ip:10.0.0.7"}, {"ip:10.0.0.0/8"}, {"ip:11.0.0.0/8"}});
-    std::vector<std::string> identities = rights.identities();
-    for (int part = 0; part < 2; ++part) rights.add_networks(list, identities);
-    EXPECT_EQ(identities, (std::vector<std::string>{"ip:10.0.0.7", "ip:10.0.0.0/8"}));
-}
-
 TEST_F(ZooKeeperRequests, EmptyMultiCompletesEvenIfTheStoreIsStalled) {
     plant.store.holds = true;
     EXPECT_TRUE(codes_in(caller.call(Operation::several, Several().end())).empty());
