@@ -83,11 +83,13 @@ std::string Settling::who_is_where() const {
 Nanos Settling::backlog_takes() {
     if (world_.leader() == nullptr) return {};
     const Node& leader = *world_.leader();
+    const Index last = leader.raft->log().last_index();
     Index backlog = 0;
     for (const MemberId& id : leader.raft->configuration().everyone()) {
         const Node& each = *world_.find(id);
         if (!each.running()) continue;
-        backlog = std::max(backlog, leader.raft->log().last_index() - each.applied);
+        // A follower can be ahead of a leader that was reverted.
+        backlog = std::max(backlog, last - std::min(last, each.applied));
     }
     const Profile& profile = world_.profile();
     return static_cast<long>(backlog) * (4 * profile.weather.delay_max + 2 * profile.sync_max);
