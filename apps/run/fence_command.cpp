@@ -9,7 +9,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <csignal>
+#include <cstdlib>
 #include <iomanip>
 #include <sstream>
 #include <vector>
@@ -50,6 +52,20 @@ std::string program_of(const std::string& command) {
     return {};
 }
 
+/// Returns the value of the variable if `command` consists of $NAME or ${NAME}, and otherwise
+/// `command`. An unset variable is an empty command, which the shell reports as a success.
+std::string expand_sole_variable(const std::string& command) {
+    std::istringstream words(command);
+    std::string word;
+    if (!(words >> word) || !(words >> std::ws).eof() || !word.starts_with('$')) return command;
+    const bool has_braces = word.starts_with("${") && word.ends_with('}');
+    const std::string name = has_braces ? word.substr(2, word.size() - 3) : word.substr(1);
+    if (!std::ranges::all_of(name, [](unsigned char c) { return c == '_' || std::isalnum(c); }))
+        return command;
+    const char* const value = std::getenv(name.c_str());
+    return value != nullptr ? value : "";
+}
+
 /// Kills all descendants, and reaps them. A process of another user, as under sudo, cannot be
 /// killed. This function waits for its end, unless the member closes `line`.
 void end_descendants(const Descendants& descendants, GuardChannel& line) {
@@ -64,7 +80,8 @@ void end_descendants(const Descendants& descendants, GuardChannel& line) {
 
 }  // namespace
 
-bool is_no_fence(const std::string& command) {
+bool is_no_fence(const std::string& stated) {
+    const std::string command = expand_sole_variable(stated);
     std::istringstream words(command);
     std::string word;
     if (!(words >> word)) return true;

@@ -8,9 +8,9 @@
 
 namespace quorate::apps {
 
-/// Returns whether `command` would exit without confirming anything: it is empty, a comment, a word
-/// such as "true" or "on", or runs in the background.
-bool is_no_fence(const std::string& command);
+/// Returns whether the command would exit without confirming anything: it is empty, a comment, a
+/// word such as "true" or "on", runs in the background, or is a variable with such a value.
+bool is_no_fence(const std::string& stated);
 
 /// Returns why the fence of `plan` cannot work, or an empty string. Does not run the command.
 std::string check_fence(const ProgramPlan& plan);

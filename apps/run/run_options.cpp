@@ -190,7 +190,7 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     if (has_fence && is_no_fence(options.program.fence)) {
         return BadUsage{
             "--fence needs a shell command that switches the other machine off and waits for "
-            "that, not true, false, a comment or a background job"};
+            "that, not true, false, a comment, an unset variable or a background job"};
     }
     return options;
 }

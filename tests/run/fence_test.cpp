@@ -322,6 +322,8 @@ TEST(RunFenceUsage, RejectsOptionsThatCannotWork) {
              {"--pair --fence true", "needs a shell command"},
              {"--pair --fence 'off &'", "needs a shell command"},
              {"--pair --fence '# off'", "needs a shell command"},
+             {"--pair --fence '$NO_SUCH_FENCE'", "an unset variable"},
+             {"--pair --fence '${NO_SUCH_FENCE}'", "an unset variable"},
              {"--pair --fence Yes", "needs a shell command"},
              {"--pair --fence ' '", "--fence is empty"},
              {"--pair --fence-delay 100", "requires --fence"},
