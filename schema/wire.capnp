@@ -76,6 +76,7 @@ struct Frame {
     clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
     mirrorRequest @39 :MirrorRequest;
     mirrorBlock @40 :MirrorBlock;
+    topicFilter @42 :TopicFilter;
   }
   run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
   # The receiver's start count as the sender knows it; 0 if volatile or unknown.
@@ -524,6 +525,16 @@ struct AppMessages {
   fromLeader @3 :Bool;
   messages @4 :List(AppMessage);
   before @5 :UInt64;
+  filterQuery @6 :UInt32;       # if nonzero, requests the receiver's TopicFilter; 0.4.0 ignores it
+}
+
+# A step in the lease of a subscriber's topic filter to a publisher (docs/internals/members.md, Topic
+# filters). Each such frame follows from a filterQuery, so none is sent to a member of 0.4.0.
+struct TopicFilter {
+  step @0 :Step;
+  number @1 :UInt64;            # a grant repeats filterQuery, and a confirmation the revocation's number
+  hashes @2 :List(UInt32);      # for a grant: the 32-bit FNV-1a hash of each subscribed prefix
+  enum Step { grant @0; revoke @1; confirm @2; }
 }
 
 struct AppMessage {
@@ -873,6 +884,8 @@ struct MirrorRequest {
   capacity @2 :UInt32;
   sentNs @3 :Int64;         # the sender's clock reading
   queryTerm @4 :UInt64;     # if nonzero, a receiver that has reached this term states its newest version
+  takesPieces @5 :Bool;     # the sender can reassemble a block; false before version 0.5.0
+  piece @6 :UInt16;         # if nonzero, acknowledges that MirrorBlock.piece and all earlier pieces
 }
 
 struct MirrorBlock {
@@ -881,9 +894,14 @@ struct MirrorBlock {
   # A lower bound on the time of publication, on the receiver's clock (MirrorRequest.sentNs).
   publishedNs @2 :Int64;
   size @3 :UInt32;
-  data @4 :Data;            # empty if `size` exceeds the receiver's capacity
+  # The block, or its piece at `offset` if the receiver takes pieces. Empty if `size` exceeds the
+  # receiver's capacity.
+  data @4 :Data;
   # If nonzero, this is no block, but the response to that MirrorRequest.queryTerm.
   queryTerm @5 :UInt64;
   # In such a response: the sender leads that term, and no voter has a newer block than `version`.
   isNewest @6 :Bool;
+  offset @7 :UInt32;
+  # If nonzero, the receiver acknowledges this number at once. A probe has only a name and this field.
+  piece @8 :UInt16;
 }

@@ -441,7 +441,8 @@ int quorate_answer(quorate_group* group, quorate_id question, const void* data, 
 int quorate_publish(quorate_group* group, const char* topic, const void* data, size_t size, quorate_callback done,
                     void* context);
 /// Subscribes to the topics that begin with `prefix`. Messages from quorate_publish() on those
-/// topics arrive as QUORATE_EVENT_NEWS. Any thread; allocates.
+/// topics arrive as QUORATE_EVENT_NEWS, at the latest those that are published after `done` has
+/// been called. Any thread; allocates.
 int quorate_subscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
 /// Cancels a subscription. Any thread; allocates.
 int quorate_unsubscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);

@@ -230,7 +230,9 @@ public:
     Request publish(std::string_view topic, const Bytes& bytes, Completion done = {}) {
         return publish(topic, detail::for_request(bytes), std::move(done));
     }
-    /// From now on this member gets the News whose topic begins with `topic`; empty: all.
+    /// Subscribes to the News whose topic begins with `topic`; an empty one matches all. Completes once the publishers
+    /// have confirmed, or after about 2 s if one is unreachable, and needs no quorum. What is published after that is
+    /// sent to this member.
     /// The subscription also applies after this Group is left and joined again.
     Request subscribe(std::string_view topic, Completion done = {});
     Request unsubscribe(std::string_view topic, Completion done = {});  ///< takes a subscribe() back

@@ -132,6 +132,7 @@ struct Measure {
     std::size_t operator()(const Properties& m) const { return 1 + consensus::words_of(m.all); }
     std::size_t operator()(const KeepClients& m) const { return m.sessions.size(); }
     std::size_t operator()(const ClientsKept& m) const { return m.sessions.size(); }
+    std::size_t operator()(const TopicFilter& m) const { return m.hashes.size() / 2 + 1; }
     std::size_t operator()(const MirrorRequest& m) const { return words_of(m.name); }
     std::size_t operator()(const MirrorBlock& m) const {
         return words_of(m.name) + words_of(m.data.view());
@@ -470,6 +471,8 @@ struct Writer {
         to.setName(as_text(m.name));
         write(to.initNewest(), m.newest);
         to.setCapacity(m.capacity);
+        to.setTakesPieces(m.takes_pieces);
+        to.setPiece(m.piece);
         to.setQueryTerm(m.query_term);
         to.setSentNs(m.sent.count());
     }
@@ -480,6 +483,8 @@ struct Writer {
         to.setPublishedNs(m.published.count());
         to.setQueryTerm(m.query_term);
         to.setIsNewest(m.is_newest);
+        to.setOffset(m.offset);
+        to.setPiece(m.piece);
         to.setSize(m.size);
         to.setData(as_data(m.data.view()));
     }
@@ -490,6 +495,7 @@ struct Writer {
         auto to = body.initAppMessages();
         to.setSequence(m.sequence);
         to.setBefore(m.before);
+        to.setFilterQuery(m.filter_query);
         to.setEpoch(m.epoch);
         to.setTerm(m.term);
         to.setFromLeader(m.from_leader);
@@ -500,6 +506,12 @@ struct Writer {
             messages[i].setData(as_data(m.messages[i].data.view()));
             messages[i].setQuestion(m.messages[i].question);
         }
+    }
+    void operator()(const TopicFilter& m) {
+        auto to = body.initTopicFilter();
+        to.setStep(to_schema<capn::TopicFilter::Step>(m.step));
+        to.setNumber(m.number);
+        to.setHashes(kj::arrayPtr(m.hashes.data(), m.hashes.size()));
     }
     void operator()(const Farewell& m) {
         auto to = body.initFarewell();

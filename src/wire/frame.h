@@ -317,18 +317,22 @@ struct MirrorRequest {
     base::Nanos sent{};  ///< Moment::elapsed at the sender
     /// If nonzero, a receiver that has reached this term states its newest version.
     std::uint64_t query_term = 0;
+    bool takes_pieces = false;  ///< False from release 0.4.0, which needs whole blocks.
+    std::uint16_t piece = 0;    ///< If nonzero, acknowledges the pieces up to MirrorBlock::piece.
 };
 struct MirrorBlock {
     base::RecyclingString name;
     base::BlockVersion version;
     base::Nanos published{};  ///< a lower bound, as Moment::elapsed at the receiver
     std::uint32_t size = 0;
-    Payload data;  ///< empty if `size` exceeds the receiver's capacity
+    Payload data;  ///< the bytes from `offset`; empty if `size` exceeds the receiver's capacity
     /// If nonzero, this is no block, but the response to that MirrorRequest::query_term.
     std::uint64_t query_term = 0;
     /// True in a response if the sender is the leader of `query_term` and the voters have
     /// confirmed that none has a block newer than `version`. The requester need not query them.
     bool is_newest = false;
+    std::uint32_t offset = 0;
+    std::uint16_t piece = 0;  ///< If nonzero, the receiver acknowledges this number at once.
 };
 
 /// An application message.
@@ -355,6 +359,16 @@ struct AppMessages {
     std::uint64_t term = 0;
     AppMessageList messages;
     std::uint64_t before = 0;  ///< messages that the sender had for this receiver before this frame
+    std::uint32_t filter_query = 0;  ///< If nonzero, requests the receiver's TopicFilter.
+};
+
+/// A step in the lease of a subscriber's filter to a publisher (group/messages/topic_filters.h).
+struct TopicFilter {
+    static constexpr std::size_t max_prefixes = 1024;
+    enum class Step : std::uint8_t { grant, revoke, confirm } step = Step::grant;
+    /// A grant repeats AppMessages::filter_query, and a confirmation the revocation's number.
+    std::uint64_t number = 0;
+    base::RecyclingVector<std::uint32_t> hashes = {};  ///< of a grant: one per subscribed prefix
 };
 
 /// Leaderless groups: all that the sender shows beside its name.
@@ -473,7 +487,7 @@ using Body =
     std::variant<Hello, HelloReply, FoundingProposal, FoundingAck, FoundingDone, JoinRequest,
                  JoinReply, RaftFrame, Proposals, ProposalReply, AppMessages, Farewell, Beacon,
                  OtherDeployment, Inspect, Inspection, Sync, SyncReply, KeepSession, SessionKept,
-                 Properties, KeepClients, ClientsKept, MirrorRequest, MirrorBlock>;
+                 Properties, KeepClients, ClientsKept, MirrorRequest, MirrorBlock, TopicFilter>;
 
 struct Frame {
     Header header;

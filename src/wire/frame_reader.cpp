@@ -107,6 +107,7 @@ AppMessages FrameReader::app_messages(capn::AppMessages::Reader source) const {
     AppMessages read;
     read.sequence = source.getSequence();
     read.before = source.getBefore();
+    read.filter_query = source.getFilterQuery();
     read.from_leader = source.getFromLeader();
     read.epoch = sound_epoch(source.getEpoch());
     read.term = source.getTerm();
@@ -118,6 +119,15 @@ AppMessages FrameReader::app_messages(capn::AppMessages::Reader source) const {
                                  message.getSentNs(), payload(message.getData()),
                                  message.getQuestion()});
     }
+    return read;
+}
+
+TopicFilter FrameReader::topic_filter(capn::TopicFilter::Reader source) {
+    TopicFilter read{enumerator(source.getStep(), TopicFilter::Step::confirm), source.getNumber()};
+    const auto hashes = source.getHashes();
+    require(hashes.size() <= TopicFilter::max_prefixes, "too many prefixes in a topic filter");
+    read.hashes.reserve(hashes.size());
+    for (const std::uint32_t hash : hashes) read.hashes.push_back(hash);
     return read;
 }
 
@@ -140,7 +150,7 @@ base::Nanos FrameReader::clock_reading(std::int64_t ns) {
 
 MirrorRequest FrameReader::mirror_request(capn::MirrorRequest::Reader source) {
     return {mirror_name(source.getName()), block_version(source.getNewest()), source.getCapacity(),
-            clock_reading(source.getSentNs()), source.getQueryTerm()};
+            clock_reading(source.getSentNs()), source.getQueryTerm(), source.getTakesPieces(), source.getPiece()};
 }
 
 MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
@@ -150,8 +160,9 @@ MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
                      source.getSize(),
                      payload(source.getData()),
                      source.getQueryTerm(),
-                     source.getIsNewest()};
-    require(read.data.size() == read.size || read.data.size() == 0, "incomplete mirror block");
+                     source.getIsNewest(), source.getOffset(), source.getPiece()};
+    require(read.offset <= read.size && read.data.size() <= read.size - read.offset,
+            "the data exceeds the size of its mirror block");
     return read;
 }
 
@@ -209,6 +220,8 @@ Body FrameReader::body(capn::Frame::Body::Reader source) const {
             return Properties{properties(source.getProperties())};
         case capn::Frame::Body::APP_MESSAGES:
             return app_messages(source.getAppMessages());
+        case capn::Frame::Body::TOPIC_FILTER:
+            return topic_filter(source.getTopicFilter());
         case capn::Frame::Body::FAREWELL:
             return Farewell{source.getFarewell().getTerm(), source.getFarewell().getClean(),
                             source.getFarewell().getMessages()};

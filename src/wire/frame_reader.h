@@ -58,6 +58,7 @@ private:
     template <class Clients>
     Clients clients(capn::Clients::Reader source) const;
     AppMessages app_messages(capn::AppMessages::Reader source) const;
+    static TopicFilter topic_filter(capn::TopicFilter::Reader source);
     static MirrorRequest mirror_request(capn::MirrorRequest::Reader source);
     MirrorBlock mirror_block(capn::MirrorBlock::Reader source) const;
     static base::RecyclingString mirror_name(capnp::Text::Reader source);

@@ -102,8 +102,11 @@ struct Promised {
         require(m.name.size() <= 64, "a mirror's name is within its limit");
     }
     void operator()(const wire::MirrorBlock& m) const {
-        require(m.data.size() == 0 || m.data.size() == m.size, "a block is complete or omitted");
+        require(std::uint64_t{m.offset} + m.data.size() <= m.size, "a piece is within its block");
         payload(m.data);
+    }
+    void operator()(const wire::TopicFilter& m) const {
+        require(m.hashes.size() <= wire::TopicFilter::max_prefixes, "a filter is within its limit");
     }
     static void clients(const std::vector<std::uint64_t>& sessions) {
         require(sessions.size() <= consensus::Clients::most, "clients are within their limit");

@@ -15,15 +15,16 @@ bool is_to_anyone(const wire::Body& body) {
 
 /// Returns whether `body` is a kind of frame that leaderless groups use.
 bool is_of_a_leaderless_group(const wire::Body& body) {
-    return base::is_one_of<wire::Hello, wire::HelloReply, wire::AppMessages, wire::Properties,
-                           wire::Farewell, wire::Beacon, wire::Inspect, wire::Inspection>(body);
+    return base::is_one_of<wire::Hello, wire::HelloReply, wire::AppMessages, wire::TopicFilter,
+                           wire::Properties, wire::Farewell, wire::Beacon, wire::Inspect,
+                           wire::Inspection>(body);
 }
 
 bool is_of_an_incarnation(const wire::Body& body) {
     return base::is_one_of<wire::RaftFrame, wire::Proposals, wire::ProposalReply, wire::Sync,
                            wire::SyncReply, wire::KeepSession, wire::SessionKept, wire::AppMessages,
                            wire::KeepClients, wire::ClientsKept, wire::MirrorRequest,
-                           wire::MirrorBlock>(body);
+                           wire::MirrorBlock, wire::TopicFilter>(body);
 }
 
 }  // namespace

@@ -212,7 +212,15 @@ void FrameHandler::dispatch_frame(const wire::Header& from, const wire::Body& bo
         void operator()(const wire::ClientsKept& m) {
             if (from.sender == parts.group.leader()) parts.client_proxy.kept(m);
         }
-        void operator()(const wire::AppMessages& m) { parts.messages.arrived(from, m); }
+        void operator()(const wire::AppMessages& m) {
+            parts.messages.arrived(from, m);
+            if (m.filter_query != 0) parts.filter_grants.grant(from.sender, m.filter_query);
+        }
+        void operator()(const wire::TopicFilter& m) {
+            if (m.step == wire::TopicFilter::Step::confirm)
+                return parts.filter_grants.confirmed(from.sender, m.number);
+            parts.messages.update_filter(from.sender, m);
+        }
         void operator()(const wire::MirrorRequest& m) { parts.mirrors.handle(from.sender, m); }
         void operator()(const wire::MirrorBlock& m) { parts.mirrors.handle(from.sender, m); }
         void operator()(const wire::Properties& m) {

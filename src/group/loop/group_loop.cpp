@@ -328,6 +328,7 @@ void GroupLoop::Impl::on_heartbeat() {
     if (!membership_.check_level()) return;
     if (inside_ && !context_.life.is_leaving()) membership_.rejoin_if_needed();
     parts_.messages.on_heartbeat();
+    parts_.filter_grants.on_heartbeat();
     parts_.questions.on_heartbeat();
     parts_.properties.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),

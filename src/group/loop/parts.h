@@ -120,7 +120,8 @@ struct Parts {
                     [this](consensus::Leave leave) { proposer.propose(std::move(leave)); }};
     HandOverDelay hand_over{context, group, peers, messages, challenge_behind_messages};
     RequestResponse questions{context, group, messages};
-    PubSub news{context, messages};
+    FilterGrants filter_grants{context, group, peers, sender};
+    PubSub news{context, messages, filter_grants};
     Mirrors mirrors{context, group, peers, sender, mailbox};
     GroupClock group_clock{context.options.raw_drift_ppm};
     ActionClocks action_clocks{context, group_clock};

@@ -331,6 +331,7 @@ void Transitions::finish() {
     }
     parts_.questions.end_all(ErrorCode::left,
                              "this member left the group before the question was answered");
+    parts_.filter_grants.stop();
     commands_.fail_early_requests(
         ErrorCode::left, "this member left the group before the request was sent to a leader");
     if (const auto abandoned = parts_.leaving.find_abandoned_hand_over()) {

@@ -16,8 +16,8 @@ namespace quorate::group {
 
 class HandOverDelay {
 public:
-    HandOverDelay(Context& context, const GroupState& group, const Peers& peers,
-                  const Messages& messages, MessageDrain::Challenge challenge)
+    HandOverDelay(Context& context, const GroupState& group, const Peers& peers, Messages& messages,
+                  MessageDrain::Challenge challenge)
         : context_(context),
           group_(group),
           messages_(messages),
@@ -48,7 +48,7 @@ public:
 private:
     Context& context_;
     const GroupState& group_;
-    const Messages& messages_;
+    Messages& messages_;
     MessageDrain drain_;
     std::optional<raft::Outgoing> held_;
 };

@@ -8,7 +8,8 @@ namespace {
 constexpr Nanos longest_transit = std::chrono::seconds(10);
 }  // namespace
 
-void MessageDrain::begin(const Messages& messages, Nanos timeout, Nanos heard_since) {
+void MessageDrain::begin(Messages& messages, Nanos timeout, Nanos heard_since) {
+    messages.stop_awaiting_filters();
     began_at_ = context_.now();
     deadline_ = began_at_ + timeout;
     pending_.clear();

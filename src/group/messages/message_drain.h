@@ -22,7 +22,7 @@ public:
 
     /// Starts waiting for an acknowledgement from each member that was recently sent a message,
     /// and has been heard since `heard_since`. Call Messages::flush() first.
-    void begin(const Messages& messages, Nanos timeout, Nanos heard_since = base::long_ago);
+    void begin(Messages& messages, Nanos timeout, Nanos heard_since = base::long_ago);
     /// Requests the Hellos. Returns true once every receiver has replied or is gone, or
     /// the timeout has passed.
     bool on_turn();

@@ -110,7 +110,6 @@ raft::Term Messages::former_term(raft::Term leader_term) const {
 /// A message that was sent under a lease stays the leader's, or no receiver would drop it.
 wire::AppMessages Messages::next_frame(raft::Term former_term) {
     wire::AppMessages messages;
-    messages.sequence = ++sequence_;
     messages.from_leader = former_term != 0 || group_.leads();
     messages.epoch = former_term != 0 ? last_led_.epoch : group_.epoch();
     messages.term = former_term != 0 ? former_term : group_.term();
@@ -141,12 +140,58 @@ void Messages::flush(Batch& batch) {
     }
 }
 
+/// Sends a frame of direct messages, behind any frames that wait for the topic filter of `to`.
+bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
+    return filters_.is_holding(to) ? send_filtered(to, messages)
+                                   : transmit(to, std::move(messages));
+}
+
+/// Sends those of `messages` that `to` may want, or holds them until its filter arrives.
+bool Messages::send_filtered(MemberId to, const wire::AppMessages& messages) {
+    if (filters_.is_holding(to)) {
+        if (filters_.hold(to, messages)) return true;
+        send_held(to);
+    }
+    wire::AppMessages wanted = filters_.select(to, messages);
+    return wanted.messages.empty() || transmit(to, std::move(wanted));
+}
+
+void Messages::send_held(MemberId to) {
+    for (const wire::AppMessages& held : filters_.release(to)) {
+        wire::AppMessages wanted = filters_.select(to, held);
+        const std::size_t count = wanted.messages.size();
+        // The requests have succeeded, so the receiver must report what the link rejects as lost.
+        if (count > 0 && !transmit(to, std::move(wanted)))
+            sent_.add(sent_.to(to), count, context_.now());
+    }
+}
+
+void Messages::update_filter(MemberId from, const wire::TopicFilter& filter) {
+    if (filters_.update(from, filter)) send_held(from);
+    if (filter.step == wire::TopicFilter::Step::revoke)
+        sender_.send_to(from, wire::TopicFilter{wire::TopicFilter::Step::confirm, filter.number});
+}
+
+void Messages::stop_awaiting_filters(Nanos time) {
+    while (const MemberId to = filters_.find_due(time)) send_held(to);
+}
+
+/// Sends a frame without messages, which only reports the count of the earlier ones.
+bool Messages::send_count(MemberId to, std::uint32_t filter_query) {
+    wire::AppMessages none;
+    none.sequence = ++sequence_;
+    none.before = sent_.peek(to).count;
+    none.filter_query = filter_query;
+    return sender_.send_to(to, std::move(none));
+}
+
 /// Sends one frame to `to`. Returns false if the send queue is full or the endpoint of `to` is
 /// unknown. The component is notified of that failure, so the rejected messages are left out of the
 /// count by which the receiver detects losses.
-bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
+bool Messages::transmit(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
+    messages.sequence = ++sequence_;
     messages.before = receiver.count;
     const std::size_t bytes = bytes_of(messages);
     if (!sender_.send_to(to, std::move(messages))) return false;
@@ -156,20 +201,32 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
 }
 
 bool Messages::send_to_roster(wire::AppMessages messages) {
-    const std::size_t count = messages.messages.size();
-    const std::size_t bytes = bytes_of(messages);
-    wire::FrameEncoder frame(sender_.frame_to({}, std::move(messages)));
+    const bool is_filterable = std::ranges::any_of(messages.messages, TopicFilters::is_filterable);
     bool all = true;
+    base::RecyclingVector<MemberId> unfiltered;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self || member.role == Role::witness) continue;
-        SentMessages::Receiver& receiver = sent_.to(member.id);
+        if ((is_filterable && filters_.prepare(member.id, messages.messages)) ||
+            filters_.is_holding(member.id)) {
+            all &= send_filtered(member.id, messages);
+        } else {
+            unfiltered.push_back(member.id);
+        }
+    }
+    if (unfiltered.empty()) return all;
+    const std::size_t count = messages.messages.size();
+    const std::size_t bytes = bytes_of(messages);
+    messages.sequence = ++sequence_;
+    wire::FrameEncoder frame(sender_.frame_to({}, std::move(messages)));
+    for (const MemberId id : unfiltered) {
+        SentMessages::Receiver& receiver = sent_.to(id);
         const bool taken = sender_.send_bytes(
-            sender_.endpoint_of(member.id),
-            frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
+            sender_.endpoint_of(id),
+            frame.messages_for(id, sender_.addressed_run_of(id), receiver.count));
         all &= taken;
         if (!taken) continue;
         sent_.add(receiver, count, context_.now());
-        sender_.note_bulk(member.id, bytes);
+        sender_.note_bulk(id, bytes);
     }
     return all;
 }
@@ -366,6 +423,7 @@ void Messages::heard_again(MemberId id, Nanos since) {
 
 void Messages::starts_again(MemberId id) {
     sent_.forget(id);
+    filters_.forget(id);
     order_.forget(id);
     drop_waiting(id);
 }
@@ -383,6 +441,7 @@ std::uint64_t Messages::drop_waiting(MemberId sender) {
 
 void Messages::reset() {
     sent_.clear();
+    filters_.clear();
     order_.clear();
     waiting_.clear();
     waiting_bytes_ = 0;
@@ -396,13 +455,11 @@ void Messages::reset() {
 void Messages::on_heartbeat() {
     admit_waiting();
     while (const MemberId sender = order_.give_up_waiting(context_.now())) take_held(sender);
-    sent_.send_due_counts(context_.now(), [this](MemberId to, std::uint64_t count) {
-        if (!group_.has(to)) return;
-        wire::AppMessages none;
-        none.sequence = ++sequence_;
-        none.before = count;
-        sender_.send_to(to, std::move(none));
+    sent_.send_due_counts(context_.now(), [this](MemberId to, std::uint64_t) {
+        if (group_.has(to)) send_count(to);
     });
+    stop_awaiting_filters(context_.now());
+    filters_.forget_departed();
 }
 
 void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost) {

@@ -3,7 +3,8 @@
 //
 // The class Messages sends and delivers them. Each receiver gets a sender's messages in order, and
 // losses are counted. A frame from a sender that is not in the roster yet is queued for a limited
-// time (admit_waiting()). MessageOrder holds frames that arrive out of order.
+// time (admit_waiting()). MessageOrder holds frames that arrive out of order. A published message
+// that TopicFilters excludes is neither sent to that receiver nor counted, so it is never a loss.
 //
 //   messages.send(to, address, request, data);   // adds to the current batch
 //   messages.flush();
@@ -22,6 +23,7 @@
 #include "group/core/frame_sender.h"
 #include "group/messages/known_leaders.h"
 #include "group/messages/message_order.h"
+#include "group/messages/topic_filters.h"
 
 namespace quorate::group {
 
@@ -45,6 +47,10 @@ public:
     /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns
     /// false if the send queue to `to` is full or the endpoint of `to` is unknown.
     bool send_alone(MemberId to, wire::AppMessage message, raft::Term leader_term = 0);
+    /// Handles the grant or revocation of a peer's topic filter.
+    void update_filter(MemberId from, const wire::TopicFilter& filter);
+    /// Sends the frames whose wait for their receiver's topic filter ends by `time`.
+    void stop_awaiting_filters(Nanos time = base::never);
     /// Returns when this member last sent a message to the whole group, or long_ago if it never
     /// has.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
@@ -116,6 +122,10 @@ private:
     wire::AppMessages next_frame(raft::Term former_term);
     bool send_to_roster(wire::AppMessages messages);
     bool send_to_one(MemberId to, wire::AppMessages messages);
+    bool send_filtered(MemberId to, const wire::AppMessages& messages);
+    bool transmit(MemberId to, wire::AppMessages messages);
+    void send_held(MemberId to);
+    bool send_count(MemberId to, std::uint32_t filter_query = 0);
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
     void add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost);
     void take_held(MemberId sender);
@@ -135,6 +145,9 @@ private:
     std::vector<Batch> batches_;
     std::uint64_t sequence_ = 0;
     SentMessages sent_;
+    TopicFilters filters_{context_, group_, peers_, [this](MemberId to, std::uint32_t query) {
+                              return send_count(to, query);
+                          }};
     Nanos sent_to_all_at_ = base::long_ago;
     MessageOrder order_;
     std::deque<Waiting> waiting_;

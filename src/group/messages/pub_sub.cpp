@@ -1,27 +1,27 @@
 #include "group/messages/pub_sub.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace quorate::group {
 
 namespace {
-constexpr std::size_t max_topics = 1024;
 /// Separates the topic from the data on the wire. A topic cannot contain this character.
 constexpr char end_of_topic = '\0';
 }  // namespace
 
 void PubSub::subscribe(const io::Subscribe& command) {
     if (!command.wanted) {
-        topics_.erase(command.topic);
-    } else if (topics_.size() < max_topics) {
-        topics_.insert(command.topic);
+        if (topics_.erase(command.topic) > 0) grants_.revoke();
+    } else if (topics_.size() < wire::TopicFilter::max_prefixes) {
+        if (topics_.insert(command.topic).second) grants_.revoke();
     } else {
         context_.failed(command.request, ErrorCode::too_large,
                         "too many subscriptions: the limit is 1024 topics per member");
         return;
     }
-    context_.done(command.request);
+    grants_.complete_when_confirmed(command.request);
 }
 
 void PubSub::publish(io::Publish& command, StagedCopy* staged) {
@@ -51,8 +51,14 @@ void PubSub::arrived(MemberId from, const wire::AppMessage& message) {
 }
 
 bool PubSub::wants(std::string_view topic) const {
-    return std::any_of(topics_.begin(), topics_.end(),
-                       [&](const std::string& wanted) { return topic.starts_with(wanted); });
+    for (auto after = topics_.upper_bound(topic); after != topics_.begin();
+         after = topics_.upper_bound(topic)) {
+        const std::string& nearest = *std::prev(after);
+        if (topic.starts_with(nearest)) return true;
+        // A matching prefix would sort before `nearest`, so it must be a prefix of that too.
+        topic = {topic.begin(), std::ranges::mismatch(topic, nearest).in1};
+    }
+    return false;
 }
 
 }  // namespace quorate::group

@@ -57,6 +57,22 @@ TEST(Protocol, DecodesPairsAndTieBreakersOfLevel7) {
          Inspection{1, "relay 7", of_pair}});
 }
 
+TEST(Protocol, RejectsAPieceBeyondItsBlockAndAnOverlongTopicFilter) {
+    const auto is_rejected = [](const Body& body) {
+        return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));
+    };
+    MirrorBlock piece{"pid", {{1, 7}, 54}, {}, 10, Payload("part")};
+    for (const std::uint32_t offset : {0U, 6U, 7U, 11U, UINT32_MAX}) {
+        piece.offset = offset;
+        EXPECT_EQ(is_rejected(piece), offset > 6) << offset;
+    }
+    TopicFilter filter;
+    filter.hashes.resize(TopicFilter::max_prefixes);
+    EXPECT_FALSE(is_rejected(filter));
+    filter.hashes.push_back(0);
+    EXPECT_TRUE(is_rejected(filter));
+}
+
 TEST(Protocol, RejectsInvalidAdditionalEndpointsAndPathLossRates) {
     const auto is_rejected = [](const Body& body) {
         return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));

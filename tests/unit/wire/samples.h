@@ -273,6 +273,11 @@ inline std::vector<Body> all_bodies() {
     for (Body& body : bodies_of_level_5()) bodies.push_back(std::move(body));
     for (Body& body : bodies_with_paths()) bodies.push_back(std::move(body));
     bodies.push_back(MirrorBlock{"pid", {{1'700'000'000, 7}, 54}, {}, 0, {}, 7, true});
+    bodies.push_back(MirrorRequest{"pid", {}, 4096, base::Nanos(58), 0, true, 59});
+    bodies.push_back(MirrorBlock{"pid", {{1, 7}, 54}, {}, 5000, Payload("part"), 0, false, 60, 61});
+    bodies.push_back(AppMessages{13, false, 0, 0, {}, 62, 63});
+    bodies.push_back(TopicFilter{TopicFilter::Step::grant, 63, {64, 65, 66}});
+    bodies.push_back(TopicFilter{TopicFilter::Step::confirm, 67});
     return bodies;
 }
 

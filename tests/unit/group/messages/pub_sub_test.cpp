@@ -31,7 +31,8 @@ struct Reader : AmongOthers {
     using Topics = std::vector<std::string>;
     RequestId request = 0;
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
-    PubSub news{context, messages};
+    FilterGrants grants{context, known, peers, post};
+    PubSub news{context, messages, grants};
 };
 
 std::string about(const std::string& topic) {
@@ -48,6 +49,14 @@ TEST(PubSub, DeliversTopicsThatMatchASubscribedPrefix) {
     EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{});
     EXPECT_FALSE(here.subscribe(""));
     EXPECT_EQ(here.hear(about("sport")), Reader::Topics{"sport"}) << "all of them";
+}
+
+TEST(PubSub, FindsAPrefixThatSortsBeforeOtherSubscriptions) {
+    Reader here;
+    for (const char* prefix : {"a", "ab", "abc", "bb"}) EXPECT_FALSE(here.subscribe(prefix));
+    for (const char* topic : {"a", "abd", "ac"})
+        EXPECT_EQ(here.hear(about(topic)), Reader::Topics{topic});
+    for (const char* topic : {"", "b", "bc"}) EXPECT_EQ(here.hear(about(topic)), Reader::Topics{});
 }
 
 TEST(PubSub, CountsAMessageWithoutATopicAsGarbage) {
