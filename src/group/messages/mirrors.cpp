@@ -1,23 +1,12 @@
 #include "group/messages/mirrors.h"
 
 #include <algorithm>
-#include <memory>
 #include <span>
 #include <utility>
-
-#include "base/shared_array.h"
 
 namespace quorate::group {
 
 namespace {
-
-/// Returns how many blocks of `bytes` may be unacknowledged. The window lets a receiver be a few
-/// cycles late without missing the leader's last block, and limits the delay that blocks add to
-/// other frames on the link.
-std::size_t block_window(std::uint64_t bytes) {
-    return static_cast<std::size_t>(
-        std::clamp<std::uint64_t>((64 << 10) / std::max<std::uint64_t>(bytes, 1), 2, 16));
-}
 
 /// The maximum number of voters that a follower in a large group subscribes to when it has no
 /// recent block. Normally such a follower subscribes only to the leader (relies_on_leader()).
@@ -43,12 +32,6 @@ Nanos query_delay(const Context& context, const GroupState& group, bool was_comp
     if (!avoids_queries(context, group)) return {};
     // A mirror that has never been up to date waits less, so that it is soon ready for a failover.
     return was_complete ? 2 * context.timing().election_max : context.timing().election_min;
-}
-
-/// Returns whether the newest block of `channel` is so recent that its publisher seems active.
-bool has_fresh_block(const Context& context, const io::MirrorChannel& channel) {
-    const std::optional<io::BlockHeader> newest = channel.newest();
-    return newest && context.time.elapsed - newest->published < context.timing().peer_timeout / 2;
 }
 
 }  // namespace
@@ -107,6 +90,7 @@ void Mirrors::on_turn() {
                                           context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
+            mirror.incoming = {};
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
             // Check periodically whether the oversized block (`mirror.rejected`) still exists. This
@@ -246,8 +230,7 @@ void Mirrors::subscribe(OpenMirror& mirror) {
         const auto& voters = group_.raft->configuration().voters;
         std::size_t count = voters.size();
         if (relies_on_leader(context_, group_))
-            count =
-                has_fresh_block(context_, *mirror.channel) ? 0 : std::min(count, backup_senders);
+            count = has_fresh_block(mirror) ? 0 : std::min(count, backup_senders);
         for (const MemberId id : std::span(voters).first(count)) {
             if (id != leader_) request(mirror, id);
         }
@@ -255,6 +238,8 @@ void Mirrors::subscribe(OpenMirror& mirror) {
             return !group_.has(entry.first) ||
                    entry.second.requested_at + 2 * timing.peer_timeout < now;
         });
+        std::erase_if(windows_, [&](const auto& entry) { return !group_.has(entry.first); });
+        mirror.incoming.discard_up_to(newest_seen(mirror));
     }
     if (now < mirror.ask_leader_at) return;
     mirror.ask_leader_at = now + timing.heartbeat;
@@ -271,7 +256,7 @@ base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     return std::max(newest.version, mirror.rejected);
 }
 
-void Mirrors::request(const OpenMirror& mirror, MemberId to) {
+void Mirrors::request(const OpenMirror& mirror, MemberId to, std::uint16_t piece) {
     const MemberRecord* const member = group_.find(to);
     if (member == nullptr || to == context_.self || member->role == Role::witness ||
         peers_.is_dead(to)) {
@@ -281,7 +266,7 @@ void Mirrors::request(const OpenMirror& mirror, MemberId to) {
     sender_.send_to(
         to, wire::MirrorRequest{base::RecyclingString(channel.name), newest_seen(mirror),
                                 static_cast<std::uint32_t>(channel.capacity), context_.time.elapsed,
-                                mirror.is_complete ? 0 : token_.term});
+                                mirror.is_complete ? 0 : token_.term, true, piece});
 }
 
 void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
@@ -302,66 +287,6 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     sender_.send_to(from, std::move(response));
 }
 
-void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request) {
-    Subscriber& subscriber = mirror.subscribers[from];
-    subscriber.capacity = request.capacity;
-    subscriber.clock_offset = request.sent - context_.time.elapsed;
-    subscriber.requested_at = context_.now();
-    auto& unacknowledged = subscriber.unacknowledged;
-    while (!unacknowledged.empty() && unacknowledged.front() <= request.newest) {
-        unacknowledged.pop_front();
-    }
-    // If the last block is still unacknowledged after election_min, it was probably lost with its
-    // connection, so free its slot in the send window. Free only that slot, because the link may
-    // merely be slow. Free none while the link's send queue is congested (is_held_up()).
-    const bool timed_out = subscriber.sent_at + context_.timing().election_min < context_.now() &&
-                           !sender_.is_held_up(from);
-    if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
-    subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // A follower must not duplicate the leader's blocks, because duplicates would halve a slow
-    // link's rate. So a follower sends nothing if the requester already has a block of the current
-    // term and either:
-    // - the requester is the leader; or
-    // - the leader is still publishing (has_fresh_block()), so the requester presumably receives
-    //   the blocks directly from the leader.
-    if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
-        (from == leader_ || has_fresh_block(context_, *mirror.channel)))
-        return;
-    std::optional<Block> copy;
-    offer(mirror, from, subscriber, copy);
-}
-
-void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
-                    std::optional<Block>& copy) {
-    const io::MirrorChannel& channel = *mirror.channel;
-    const std::optional<io::BlockHeader> newest = copy ? copy->header : channel.newest();
-    if (!newest || newest->version <= subscriber.has ||
-        subscriber.unacknowledged.size() >= block_window(newest->size) || peers_.is_dead(to)) {
-        return;
-    }
-    // If the link is congested, wait until the earlier blocks are acknowledged. Another block would
-    // be outdated on arrival, and would delay other frames.
-    if (!subscriber.unacknowledged.empty() && sender_.is_held_up(to)) return;
-    if (!copy) {
-        // The component may publish a larger block at any time, so allow for the whole capacity.
-        auto bytes = base::shared_array_for_overwrite<std::byte>(channel.capacity);
-        const io::BlockHeader header = *channel.newest({bytes.get(), channel.capacity});
-        const std::string_view data(reinterpret_cast<const char*>(bytes.get()),
-                                    static_cast<std::size_t>(header.size));
-        copy = Block{header, Payload(data, std::move(bytes))};
-    }
-    const io::BlockHeader& header = copy->header;
-    const bool sent = sender_.send_to(
-        to, wire::MirrorBlock{base::RecyclingString(channel.name), header.version,
-                              header.published + subscriber.clock_offset,
-                              static_cast<std::uint32_t>(header.size),
-                              header.size <= subscriber.capacity ? copy->data : Payload()});
-    if (!sent) return;
-    subscriber.has = header.version;
-    subscriber.unacknowledged.push_back(header.version);
-    subscriber.sent_at = context_.now();
-}
-
 void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     OpenMirror* const mirror = find(block.name);
     if (mirror == nullptr || !group_.has(from)) return;
@@ -373,28 +298,36 @@ void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
             mirror->is_confirmed_by_leader = true;
         return;
     }
+    const bool is_due =
+        receive(*mirror, from, block) && ++mirror->unacknowledged >= block_window(block.size) / 4;
+    if (!is_due && block.piece == 0) return;
+    mirror->unacknowledged = 0;
+    request(*mirror, from, block.piece);
+}
+
+bool Mirrors::receive(OpenMirror& mirror, MemberId from, const wire::MirrorBlock& block) {
     // A block with a token from the future would outrank all others. If the token is genuine, the
     // block is requested again when this member learns of the term.
     if (block.version.token > FencingToken{group_.epoch(), group_.term()}) {
         ++context_.drops.stale;
-        return;
+        return false;
     }
-    io::MirrorChannel& channel = *mirror->channel;
-    if (block.version <= newest_seen(*mirror)) return;
+    io::MirrorChannel& channel = *mirror.channel;
+    if (block.version <= newest_seen(mirror)) return false;
     if (block.size > channel.capacity) {
-        mirror->rejected = block.version;
-        mirror->rejected_size = block.size;
+        mirror.rejected = block.version;
+        mirror.rejected_size = block.size;
         channel.received.store({block.version, context_.time.elapsed, 0, true}, "");
         channel.rejected_bytes.store(block.size);
-    } else if (block.data.size() == block.size) {
-        channel.received.store(
-            {block.version, std::min(block.published, context_.time.elapsed), block.size},
-            block.data.view().data());
-        channel.rejected_bytes.store(0);
+        return true;
     }
-    if (++mirror->unacknowledged < block_window(block.size) / 4) return;
-    mirror->unacknowledged = 0;
-    request(*mirror, from);
+    const std::optional<Payload> data = mirror.incoming.add(from, block);
+    if (!data) return false;
+    channel.received.store(
+        {block.version, std::min(block.published, context_.time.elapsed), block.size},
+        data->view().data());
+    channel.rejected_bytes.store(0);
+    return true;
 }
 
 }  // namespace quorate::group

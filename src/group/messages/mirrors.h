@@ -2,16 +2,20 @@
 //
 // Receivers subscribe with a MirrorRequest, which also acknowledges blocks. A sender keeps only a
 // few blocks unacknowledged, and always sends its newest block, so no backlog builds up in a link
-// or a socket. Used only by the loop's thread.
+// or a socket. On a slow link, a MirrorWindow divides the blocks into pieces. Used only by the
+// loop's thread.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "base/recycling.h"
 #include "group/core/frame_sender.h"
+#include "group/messages/block_assembler.h"
+#include "group/messages/mirror_window.h"
 #include "io/mirror_channel.h"
 
 namespace quorate::group {
@@ -37,6 +41,10 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
+    struct Block {
+        io::BlockHeader header;
+        Payload data;
+    };
     struct Subscriber {
         base::BlockVersion has;  ///< the newest block that it has acknowledged or was sent
         base::RecyclingDeque<base::BlockVersion> unacknowledged;
@@ -44,7 +52,14 @@ private:
         /// Its Moment::elapsed minus this member's, too low by the delay of its last request.
         Nanos clock_offset{};
         Nanos requested_at{};
-        Nanos sent_at = base::long_ago;
+        Nanos sent_at = base::long_ago;  ///< when the last piece of a block was sent
+        bool takes_pieces = false;
+        /// A block of which only the first `offset` bytes were sent. It is finished before a newer
+        /// one begins, or a slow link would never deliver any.
+        std::optional<Block> outgoing;
+        std::size_t offset = 0;
+        /// True if only the peer's window keeps the next piece back.
+        bool awaits_window = false;
     };
     struct OpenMirror {
         io::MirrorChannel* channel = nullptr;  ///< valid until the next Mailbox::mirrors()
@@ -53,6 +68,7 @@ private:
         /// on_turn() compares it to detect a new incarnation.
         std::uint64_t epoch = 0;
         std::map<MemberId, Subscriber> subscribers = {};
+        BlockAssembler incoming = {};
         base::BlockVersion published = {};  ///< the last own block that was offered to subscribers
         base::BlockVersion rejected = {};   ///< the last block that exceeded the capacity
         /// The size of the `rejected` block. Reset to 0 once the newest block fits into the mirror.
@@ -78,10 +94,6 @@ private:
         /// oversized block.
         bool was_complete = false;
     };
-    struct Block {
-        io::BlockHeader header;
-        Payload data;
-    };
 
     void follow_component();
     void note_former_leader(MemberId id);
@@ -99,8 +111,24 @@ private:
     /// Adds `member` to `mirror.checked`, unless it has a newer block than this mirror has seen.
     /// `version` is the version of that member's newest block.
     void compare_version(OpenMirror& mirror, MemberId member, const base::BlockVersion& version);
+    /// Sends a MirrorRequest, which acknowledges `piece` unless that is 0.
+    void request(const OpenMirror& mirror, MemberId to, std::uint16_t piece = 0);
+    /// Returns true if `block` completes a newer block than this mirror has seen.
+    bool receive(OpenMirror& mirror, MemberId from, const wire::MirrorBlock& block);
+
+    // ---- mirrors_sending.cpp ----
+    /// Returns how many blocks of `bytes` may be unacknowledged.
+    static std::size_t block_window(std::uint64_t bytes);
+    /// Returns whether the newest block of `mirror` is so recent that its publisher seems active.
+    bool has_fresh_block(const OpenMirror& mirror) const;
     void serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request);
-    void request(const OpenMirror& mirror, MemberId to);
+    void acknowledge_piece(const OpenMirror& mirror, MemberId from, std::uint16_t piece);
+    void resume_others(const OpenMirror& mirror, MemberId to);
+    void probe(const OpenMirror& mirror, MemberId to, MirrorWindow& window);
+    bool begin_block(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
+                     std::optional<Block>& copy);
+    bool send_piece(const OpenMirror& mirror, MemberId to, Subscriber& subscriber);
+    MirrorWindow* window_for(MemberId to, const Subscriber& subscriber, std::uint64_t block_bytes);
     /// Sends the newest block to `to` if it lacks the block and has room for it. `copy` caches the
     /// block between calls.
     void offer(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
@@ -112,6 +140,7 @@ private:
     FrameSender& sender_;
     io::Mailbox& mailbox_;
     std::vector<OpenMirror> mirrors_;
+    std::map<MemberId, MirrorWindow> windows_;  ///< All mirrors share a peer's window.
     FencingToken token_;  ///< the epoch and term in the previous iteration; zero if not joined
     MemberId leader_;     ///< the leader in the previous iteration
     /// The leaders that note_former_leader() keeps, each with the time of its replacement.
