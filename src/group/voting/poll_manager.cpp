@@ -1,6 +1,7 @@
 #include "group/voting/poll_manager.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 
@@ -25,41 +26,48 @@ void PollManager::collect(const consensus::CastVote& vote) {
         if (machine_.find_result(vote.poll) == nullptr) append_(vote);
         return;
     }
-    consensus::Poll with_it;
-    with_it.kind = poll->kind;
-    with_it.min_yes = poll->min_yes;
-    with_it.electorate = poll->electorate;
+    if (!poll->waits_for(vote.voter)) return;  // already counted, or the voter is not eligible
     Collected& collected = collected_[vote.poll];
-    for (const consensus::CastVote& earlier : collected.votes) (void)with_it.count(earlier);
-    if (!with_it.count(vote)) return;  // already counted or buffered, or the voter is not eligible
-    if (collected.votes.empty()) {
-        collected.until = context_.now() + context_.timing().heartbeat / 4;
+    collected.until = std::min(collected.until, context_.now() + context_.timing().heartbeat / 4);
+    consensus::Poll tally;
+    tally.kind = poll->kind;
+    tally.min_yes = poll->min_yes;
+    tally.electorate = poll->electorate;
+    for (Collected::Vote& earlier : collected.votes) {
+        if (earlier.cast.voter == vote.voter) {
+            earlier.is_appended = false;  // The log may have rejected it.
+            return;
+        }
+        (void)tally.count(earlier.cast);
     }
-    collected.votes.push_back(vote);
-    if (with_it.certain()) append_votes(vote.poll);
+    const bool was_decided = tally.certain().has_value();
+    (void)tally.count(vote);
+    collected.votes.push_back({vote});
+    if (!was_decided && tally.certain()) append_buffered(collected);
 }
 
-void PollManager::append_votes(PollId poll) {
-    const auto collected = collected_.extract(poll);
-    if (collected.empty()) return;
-    for (const consensus::CastVote& vote : collected.mapped().votes) append_(vote);
+void PollManager::append_buffered(Collected& collected) {
+    if (std::exchange(collected.until, base::never) == base::never) return;
+    for (Collected::Vote& vote : collected.votes) {
+        if (!std::exchange(vote.is_appended, true)) append_(vote.cast);
+    }
 }
 
 void PollManager::append_votes() {
-    while (!collected_.empty()) append_votes(collected_.begin()->first);
+    for (auto& [poll, collected] : collected_) append_buffered(collected);
 }
 
 void PollManager::on_turn() {
     const Nanos now = context_.now();
-    for (auto next = collected_.begin(); next != collected_.end();) {
-        const auto collected = next++;
-        if (collected->second.until <= now) append_votes(collected->first);
-    }
+    // The buffers of all polls share one round of replication.
+    const auto is_due = [now](const auto& each) { return each.second.until <= now; };
+    if (std::ranges::any_of(collected_, is_due)) append_votes();
     for (auto& [poll, deadline] : deadlines_) {
         if (now < deadline) continue;
         // Schedule another attempt, in case the ExpirePoll entry is lost.
         deadline = now + context_.timing().election_max;
-        append_votes(poll);
+        if (const auto found = collected_.find(poll); found != collected_.end())
+            append_buffered(found->second);
         append_(consensus::ExpirePoll{poll});
     }
     for (auto& [id, again_at] : agreed_actions_) {

@@ -33,11 +33,11 @@ public:
     void begin_to_lead(std::size_t polls_to_open) { polls_to_open_ = polls_to_open; }
     void end_to_lead();
     /// Buffers a vote for an open poll, so that the poll's votes are replicated in one round. The
-    /// buffered votes are appended once they decide the poll, or after a quarter of a heartbeat
-    /// interval. Losing the buffer is safe, because voters resend their votes. A vote for an
-    /// unknown poll is appended at once. A duplicate, a vote for a closed poll and a vote from
-    /// outside the electorate are dropped. Appender calls this for every vote, including the
-    /// leader's own.
+    /// buffered votes are appended with the deciding vote, or within a quarter of a heartbeat
+    /// interval. Later votes are buffered too, and so are dropped if the poll closes in time.
+    /// Losing the buffer is safe, because voters resend their votes. A vote for an unknown poll is
+    /// appended at once. A counted vote, a vote for a closed poll and a vote from outside the
+    /// electorate are dropped. Appender calls this for every vote, including the leader's own.
     void collect(const consensus::CastVote& vote);
     /// Appends all buffered votes now. Call before appending a Leave entry, so that the leaving
     /// member's vote still counts.
@@ -58,11 +58,17 @@ public:
     void restored();
 
 private:
+    /// The votes that this leader has received for an open poll, one for each voter. Appended votes
+    /// stay here, because the state machine counts them only once they are committed.
     struct Collected {
-        base::RecyclingVector<consensus::CastVote> votes;
-        Nanos until{};
+        struct Vote {
+            consensus::CastVote cast;
+            bool is_appended = false;
+        };
+        base::RecyclingVector<Vote> votes;
+        Nanos until = base::never;  ///< when the buffered votes are due; never if all are appended
     };
-    void append_votes(PollId poll);
+    void append_buffered(Collected& collected);
 
     const Context& context_;
     const ActionClocks& clocks_;

@@ -53,6 +53,38 @@ TEST(PollManager, AppendsABatchedVoteWithinAHeartbeatInterval) {
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 1u);
 }
 
+TEST(PollManager, CountsAppendedVotesThatAreNotCommittedYet) {
+    Keeping leader(3);
+    leader.group.ask(Voting::majority);
+    leader.keeper.collect({poll(1), member(2), true});
+    leader.keeper.append_votes();
+    leader.keeper.collect({poll(1), member(3), true});
+    EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 2u);
+}
+
+TEST(PollManager, BuffersTheVotesAfterTheDecidingOne) {
+    Keeping leader(5);
+    leader.group.ask(Voting::consensus);
+    for (const std::uint64_t voter : {2, 3, 4})
+        leader.keeper.collect({poll(1), member(voter), false});
+    EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 1u);
+    leader.pass(leader.context.timing().heartbeat);
+    leader.keeper.on_turn();
+    EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 2u);
+    EXPECT_EQ(leader.keeper.next_deadline(false), base::never);
+}
+
+TEST(PollManager, AppendsAResentVoteAgainUntilItIsCounted) {
+    Keeping leader(3);
+    leader.group.ask(Voting::consensus);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        leader.keeper.collect({poll(1), member(2), false});
+        leader.pass(leader.context.timing().heartbeat);
+        leader.keeper.on_turn();
+        EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 1u);
+    }
+}
+
 TEST(PollManager, ExpiresAPollAtItsTimeoutAndRetriesUntilItCloses) {
     Keeping leader(3);
     leader.group.ask(Voting::majority);  // with a timeout of 1 s
