@@ -82,6 +82,7 @@ struct Frame {
   # The receiver's start count as the sender knows it; 0 if volatile or unknown.
   receiverRun @36 :UInt64;
   token @41 :UInt32;            # a random number for `run`; 0 if the sender is volatile
+  readsPacked @43 :Bool;        # the sender reads PackedEntries; false from 0.4.0. It fills a gap.
 }
 
 # ---- peer discovery ----
@@ -337,6 +338,8 @@ struct Entry {
   token @5 :UInt32;             # of a no-op: TermSpan.token; of any other entry: its running checksum, or 0
 }
 
+# An Append may have a third pointer, to PackedEntries, which then replace `entries`. That pointer is
+# not declared, because it would lengthen every Append. Declare it before you add another pointer.
 struct Append {
   term @0 :UInt64;
   prevIndex @1 :UInt64;
@@ -354,6 +357,20 @@ struct Append {
   prevChecksum @13 :UInt32;     # the running checksum at prevIndex; 0 if unknown
   handOver @14 :UInt8;          # raft::HandOver, for a receiver that is stopping
   diskStalled @15 :Bool;        # see AppendReply.diskStalled
+}
+
+# The entries of an Append, with each ballot (Log.CastVote) reduced to six bytes. The receiver
+# restores the exact entries. Release 0.4.0 sees an Append without entries, which is a heartbeat.
+struct PackedEntries {
+  # One code for each entry, in log order. Bits 0 and 1 are 0 for no, 1 for yes, 2 for an
+  # unsynchronised no, and 3 for the next entry of `others`. In a ballot's code, bit 2 moves on to the
+  # next id in `polls`, and the remaining bits are an index into `voters`. A ballot is a command, and
+  # has the term of the entry before it.
+  codes @0 :List(UInt16);
+  checksums @1 :List(UInt32);   # Entry.token of each ballot
+  polls @2 :List(Log.Id);
+  voters @3 :List(Log.Id);
+  others @4 :List(Entry);
 }
 
 # A sample of the group clock, sent by the leader to one follower. askedNs echoes rawNs from the

@@ -31,6 +31,9 @@ Payload encode(const Frame& frame);
 /// Returns the same bytes as encode(), but refers to a long payload instead of copying it.
 base::OutgoingFrame encode_for_sending(const Frame& frame);
 
+/// Returns whether RaftFrame::is_packed would shorten `append`, which takes two ballots.
+bool is_worth_packing(const raft::Append& append);
+
 /// One frame for several receivers: it is built once, and each gets a copy that names it. A
 /// long payload at the end of the frame is referred to, not copied.
 class FrameEncoder {

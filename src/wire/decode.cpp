@@ -34,6 +34,7 @@ std::variant<Frame, DecodeError> read_frame(const Payload& words, std::string_vi
     frame.header.run = root.getRun();
     frame.header.token = root.getToken();
     frame.header.receiver_run = root.getReceiverRun();
+    frame.header.reads_packed = root.getReadsPacked();
     require(static_cast<bool>(frame.header.sender), "missing sender id");
     frame.body = FrameReader(words.owner(), limits).body(root.getBody());
     return frame;

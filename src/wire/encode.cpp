@@ -10,6 +10,7 @@
 #include "wire/codec.h"
 #include "wire/inspection_writer.h"
 #include "wire/long_tail.h"
+#include "wire/packed_entries.h"
 #include "wire/prefix.h"
 
 namespace quorate::wire {
@@ -311,7 +312,8 @@ struct RaftWriter {
         to.setSentNs(m.sent.count());
     }
     void operator()(const raft::Append& m) {
-        auto to = body.initAppend();
+        const bool packs = frame.is_packed && is_worth_packing(m);
+        auto to = packs ? init_packed_append(body) : body.initAppend();
         to.setTerm(m.term);
         to.setPrevIndex(m.prev_index);
         to.setPrevTerm(m.prev_term);
@@ -327,6 +329,7 @@ struct RaftWriter {
         to.setMayFail(m.backing.may_fail);
         to.setSentNs(m.sent.count());
         if (frame.tick) write(to.initTick(), *frame.tick);
+        if (packs) return write_packed_entries(to, m);
         auto entries = to.initEntries(count_of(m.entries.size()));
         unsigned place = 0;
         for (const raft::Entry& entry : m.entries) {
@@ -587,6 +590,7 @@ void FrameEncoder::build(const Frame& frame) {
     root.setRun(frame.header.run);
     root.setToken(frame.header.token);
     root.setReceiverRun(frame.header.receiver_run);
+    root.setReadsPacked(frame.header.reads_packed);
     std::visit(Writer{root.getBody()}, frame.body);
 }
 

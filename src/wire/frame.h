@@ -42,6 +42,7 @@ struct Header {
     std::uint64_t receiver_run = 0;  ///< likewise, as its sender knows it; of an Append that
                                      ///< goes to several: of one of them
     std::uint32_t token = 0;         ///< base::Start::token of `run`
+    bool reads_packed = false;       ///< the sender can decode RaftFrame::is_packed
 
     base::Start start() const { return {run, token}; }
 };
@@ -260,6 +261,9 @@ struct RaftFrame {
     /// network, but for example on a disk write. 0 if not reported.
     base::Nanos held_for{};
     static constexpr base::Nanos held_for_unit = std::chrono::microseconds(100);
+    /// Of an Append: its ballots travel packed, which requires Header::reads_packed from the
+    /// receiver. The encoder ignores this unless is_worth_packing().
+    bool is_packed = false;
 };
 
 /// A command for the leader to append, on behalf of the sender.

@@ -94,6 +94,10 @@ private:
     raft::SnapshotReply snapshot_reply(capn::SnapshotReply::Reader source) const;
     raft::Configuration configuration(capn::Configuration::Reader source) const;
 
+    // packed_entries.cpp
+    /// Adds the PackedEntries of `source` to `append`. Returns false if it has none.
+    bool unpack_entries(capn::Append::Reader source, raft::Append& append) const;
+
     // part_reader.cpp: what several bodies hold
     Introduction introduction(capn::Introduction::Reader source) const;
     Standing standing(capn::Standing::Reader source) const;

@@ -192,6 +192,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
             break;
         case capn::Frame::Body::APPEND:
             message = append(source.getAppend());
+            frame.is_packed = unpack_entries(source.getAppend(), std::get<raft::Append>(message));
             if (source.getAppend().hasTick()) frame.tick = tick(source.getAppend().getTick());
             break;
         case capn::Frame::Body::APPEND_REPLY:

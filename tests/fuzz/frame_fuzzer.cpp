@@ -26,6 +26,15 @@ struct Promised {
     void payload(const Payload& part) const {
         require(within(part, bytes), "a payload lies within the frame's bytes");
     }
+    /// The state machine rejects a ballot with a null id, whether or not it was packed.
+    static void ballot(const Payload& data) {
+        require(data.size() == consensus::encode(consensus::CastVote{}).size(),
+                "an unpacked entry has the size of a ballot");
+        const Result<consensus::Command> command = consensus::decode(data);
+        require(!command || (std::holds_alternative<consensus::CastVote>(*command) &&
+                             consensus::encode(*command).view() == data.view()),
+                "an unpacked entry is a ballot, as the leader encodes it");
+    }
     void contacts(const std::vector<wire::Contact>& all) const {
         require(all.size() <= limits.contacts, "contacts are within their limit");
         for (const wire::Contact& each : all) {
@@ -72,6 +81,8 @@ struct Promised {
                 if (entry.token() != 0) {
                     require(entry.data.view() == raft::noop_data(entry.token()).view(),
                             "a no-op holds only its token");
+                } else if (m.is_packed && !within(entry.data, bytes)) {
+                    ballot(entry.data);
                 } else {
                     payload(entry.data);
                 }

@@ -36,6 +36,7 @@ TEST(Seeds, the_first_ones_keep_all_rules) {
     EXPECT_GT(total.joint, 0u);
     EXPECT_GT(total.evictions, 0u);
     EXPECT_GT(total.polls, 5 * seeds / 2);
+    EXPECT_GT(total.packed, 0u);
     EXPECT_GT(total.ordered, 5 * seeds / 2);
 }
 

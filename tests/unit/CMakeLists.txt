@@ -11,6 +11,8 @@ endforeach()
 target_link_libraries(unit_serving PRIVATE invariants_group)
 # The codec's headers use the generated Cap'n Proto types.
 target_link_libraries(unit_codec PRIVATE quorate_schemas)
+# One test uses them to build malformed frames.
+target_link_libraries(unit_wire PRIVATE quorate_schemas)
 if(QUORATE_OPENSSL_FOUND)
   target_compile_definitions(unit_net PRIVATE QUORATE_HAS_OPENSSL=1)
 endif()

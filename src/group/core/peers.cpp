@@ -74,6 +74,12 @@ bool Peers::is_present(MemberId id) const {
            !is_older(id);
 }
 
+void Peers::heard_replica(MemberId id, Nanos now, bool reads_packed) {
+    Peer& peer = at(id, now);
+    peer.raft_heard_at = now;
+    peer.reads_packed = reads_packed;
+}
+
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,
                             bool same_but_size, Nanos now, std::uint32_t size, bool durable) {
     Peer& peer = at(id, now);
@@ -130,6 +136,7 @@ void Peers::starts_again(MemberId id, base::Start start, Nanos now) {
     Peer& peer = at(id, now);
     peer.address.version = Address::outdated;
     peer.newest_level = 0;
+    peer.reads_packed = false;
     peer.run_known_at = now;
 }
 

@@ -69,7 +69,7 @@ void FrameHandler::take_frame(const io::FrameArrived& arrived) {
         const Nanos before = peers_.heard(header.sender, arrived.key, now(), header.run);
         if (before + partition_silence < now()) parts_.messages.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
-            peers_.heard_replica(header.sender, now());
+            peers_.heard_replica(header.sender, now(), header.reads_packed);
         }
         peers_.connected(arrived.connection, header.sender);
     }

@@ -27,11 +27,18 @@ bool RaftSender::overtakes_bulk(MemberId follower, const raft::Append& append) {
            group_.raft->bytes_in_flight(follower) <= short_pipeline;
 }
 
+bool RaftSender::reads_packed(MemberId follower) const {
+    const Peer* peer = peers_.find(follower);
+    return peer != nullptr && peer->reads_packed;
+}
+
 /// Consecutive Appends with the same entries are encoded only once.
 void RaftSender::send(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
     bool built_with_tick = false;
+    bool built_packed = false;
+    bool is_worth_packing = false;  // applies to `built`
     const bool is_stuck =
         group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_, *group_.raft);
     const std::uint16_t log_level = group_.leads() && inside_ ? inside_->appender.log_level() : 0;
@@ -52,9 +59,11 @@ void RaftSender::send(const std::vector<raft::Outgoing>& messages) {
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
             overtakes_bulk(outgoing.to, *append)) {
-            parts_.sender.stream_ahead(parts_.sender.endpoint_of(outgoing.to),
-                                       wire::encode_for_sending(parts_.sender.frame_to(
-                                           outgoing.to, parts_.timekeeper.frame_for(outgoing))));
+            wire::RaftFrame frame = parts_.timekeeper.frame_for(outgoing);
+            frame.is_packed = reads_packed(outgoing.to);
+            parts_.sender.stream_ahead(
+                parts_.sender.endpoint_of(outgoing.to),
+                wire::encode_for_sending(parts_.sender.frame_to(outgoing.to, std::move(frame))));
             continue;
         }
         if (append == nullptr || append->entries.empty()) {
@@ -64,12 +73,16 @@ void RaftSender::send(const std::vector<raft::Outgoing>& messages) {
         const std::string& endpoint = parts_.sender.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
         const std::optional<wire::Tick> tick = parts_.timekeeper.tick_for(outgoing.to, true);
-        if (built == nullptr || built_with_tick != tick.has_value() ||
-            !raft::differ_in_receiver_alone(*built, *append)) {
-            shared.emplace(
-                parts_.sender.frame_to(outgoing.to, wire::RaftFrame{outgoing.message, tick}));
+        const bool is_same = built != nullptr && raft::differ_in_receiver_alone(*built, *append);
+        if (!is_same) is_worth_packing = wire::is_worth_packing(*append);
+        const bool packs = is_worth_packing && reads_packed(outgoing.to);
+        if (!is_same || built_with_tick != tick.has_value() || built_packed != packs) {
+            shared.emplace(parts_.sender.frame_to(
+                outgoing.to,
+                wire::RaftFrame{.message = outgoing.message, .tick = tick, .is_packed = packs}));
             built = append;
             built_with_tick = tick.has_value();
+            built_packed = packs;
         }
         parts_.sender.send_bytes(endpoint,
                                  shared->append_for(outgoing.to, append->successor_rank, tick));

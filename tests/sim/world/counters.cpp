@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 58> told = {{
+constexpr std::array<Field, 60> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -33,6 +33,8 @@ constexpr std::array<Field, 58> told = {{
     {&Counters::retimings, "retimings"},
     {&Counters::transfers, "transfers"},
     {&Counters::polls, "polls"},
+    {&Counters::packed, "packed Appends"},
+    {&Counters::packed_for_older, "of them ignored by 0.4.0"},
     {&Counters::actions, "actions done"},
     {&Counters::missed, "missed"},
     {&Counters::cancelled, "called off"},

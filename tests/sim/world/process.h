@@ -48,6 +48,7 @@ struct Process {
     bool reading = true;                   ///< the component takes its events
     bool leaving = false;
     bool is_tie_breaker = false;
+    bool is_older = false;                    ///< It stands in for release 0.4.0.
     std::optional<Nanos> stated_clock_error;  ///< MemberOptions::clock_error
 
     // A loop that wakes up for nothing again and again.

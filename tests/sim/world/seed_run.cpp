@@ -62,6 +62,7 @@ public:
           outages_(world_, seed),
           replication_(world_, seed) {
         world_.on_start = [this](Process& process) {
+            install_any_release(process.node);
             pair_faults_.begin(process);
             readiness_.begin(process);
             busy_.begin(process);
@@ -92,6 +93,7 @@ public:
             links_.emplace(world_.network(), profile_.links, seed_);
         }
         for (Node node = 0; node < world_.machines(); ++node) {
+            install_any_release(node);
             const Nanos delay =
                 dice_.one_in(2) ? Nanos(0) : dice_.between(0s, std::min<Nanos>(2s, profile_.chaos));
             world_.scheduler().after(delay, [this, node] { world_.start(node); });
@@ -146,6 +148,13 @@ public:
     const std::optional<std::string>& tcp_shortfall() const { return tcp_shortfall_; }
 
 private:
+    /// In one seed of four, each process runs release 0.4.0 or this one at random, so that restarts
+    /// are updates and rollbacks. The dimension `once` needs this release.
+    void install_any_release(Node node) {
+        if (seed_ % 4 != 2 || profile_.dimensions.once) return;
+        world_.install(node, releases_.one_in(2) ? consensus::base_level : consensus::newest_level);
+    }
+
     /// The comparison needs two further runs, so only half of the seeds with drawn links make it.
     void compare_with_tcp() {
         if (seed_ % 2 == 0 || profile_.spec.size < 2) return;
@@ -160,6 +169,7 @@ private:
     const std::uint64_t seed_;
     const Story story_;
     base::Random dice_;
+    base::Random releases_{seed_ ^ 0x040050ULL};
     World world_;
     LinkOrder link_order_{world_.network()};
     Workload workload_;

@@ -157,6 +157,7 @@ private:
 
     io::LogStore::Stored open_disk(Node node, Process& process, const MemberOptions& member);
     void receive(Life life, io::TransportEvent event);
+    void inspect_packing(const Process& receiver, Payload& bytes);
     void plan_turn(Process& process, Nanos when);
     void turn(Process& process);
     void check_spinning(Process& process, bool idle);

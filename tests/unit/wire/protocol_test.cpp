@@ -73,6 +73,10 @@ TEST(Protocol, RejectsAPieceBeyondItsBlockAndAnOverlongTopicFilter) {
     EXPECT_TRUE(is_rejected(filter));
 }
 
+TEST(Protocol, DecodesPackedBallots) {
+    expect_frames_read_as_meant("8/packed_frames.txt", {packed_append()});
+}
+
 TEST(Protocol, RejectsInvalidAdditionalEndpointsAndPathLossRates) {
     const auto is_rejected = [](const Body& body) {
         return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));

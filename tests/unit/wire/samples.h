@@ -223,6 +223,23 @@ inline std::vector<Body> bodies_with_paths() {
             Inspection{56, "relay 7", status(), {}, {path}, "UDP port 5600 is in use"}};
 }
 
+/// Returns an Append with each kind of ballot, in two polls, and with other entries between them.
+inline RaftFrame packed_append() {
+    raft::Append result = append(0, 0);
+    const auto add = [&](const consensus::Command& command) {
+        const raft::Index index = result.entries.back().index + 1;
+        result.entries.push_back({7, index, raft::EntryKind::command,
+                                  static_cast<std::uint32_t>(0xfedcba00 + index),
+                                  consensus::encode(command), nullptr});
+    };
+    add(consensus::CastVote{{2, 1}, member(1), true});
+    add(consensus::CastVote{{2, 1}, member(2), false});
+    add(consensus::ExpirePoll{{2, 1}});
+    add(consensus::CastVote{{2, 2}, member(2), false, true});
+    add(consensus::CastVote{{2, 1}, member(3), true});
+    return {.message = result, .is_packed = true};
+}
+
 inline std::vector<Body> all_bodies() {
     std::vector<Body> bodies = {
         Hello{introduction(), standing(), spec(), 42, contacts()},
@@ -278,6 +295,7 @@ inline std::vector<Body> all_bodies() {
     bodies.push_back(AppMessages{13, false, 0, 0, {}, 62, 63});
     bodies.push_back(TopicFilter{TopicFilter::Step::grant, 63, {64, 65, 66}});
     bodies.push_back(TopicFilter{TopicFilter::Step::confirm, 67});
+    bodies.push_back(packed_append());
     return bodies;
 }
 
