@@ -230,6 +230,7 @@ void GroupLoop::Impl::settle() {
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
         inside_->client_sessions.on_turn();
+        inside_->expiry.on_turn();
     }
     parts_.client_proxy.on_turn();
     parts_.inspections.on_turn();
@@ -312,7 +313,6 @@ void GroupLoop::Impl::on_heartbeat() {
         if (parts_.store != nullptr) inside_->stuck_leader.on_heartbeat(context_, *group_.raft);
         inside_->leadership_transfer.on_heartbeat();
         inside_->own_votes.on_heartbeat();
-        inside_->expiry.on_heartbeat();
         if (const auto finish = parts_.timings.finish()) parts_.proposer.propose(*finish);
         inside_->ages.on_heartbeat();
         inside_->rivals.on_heartbeat();
@@ -365,11 +365,11 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
         if (inside_->driver.has_more() && !parts_.disk.is_full()) return now();
         if (inside_->checkpoints.has_work()) return now();
         next = std::min(next, parts_.armed_actions.next_deadline());
-        next = std::min({next, group_.raft->next_deadline(), parts_.leadership.next_deadline(),
-                         inside_->polls.next_deadline(group_.leads()),
-                         inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),
-                         inside_->member_sessions.next_deadline(),
-                         inside_->client_sessions.next_deadline()});
+        next = std::min(
+            {next, group_.raft->next_deadline(), parts_.leadership.next_deadline(),
+             inside_->polls.next_deadline(group_.leads()), inside_->syncs.next_deadline(),
+             inside_->session_lease.next_deadline(), inside_->member_sessions.next_deadline(),
+             inside_->client_sessions.next_deadline(), inside_->expiry.next_deadline()});
     }
     return std::max(next, now());
 }

@@ -4,13 +4,16 @@
 // MemberOptions::clock_drift.
 //
 // A node's timer runs on the leader's CLOCK_MONOTONIC, so a step of the wall clock cannot expire
-// the node early. The timer starts when the leader first sees the node's current version, so a new
-// leader restarts all timers. Each incarnation has its own Expiry.
+// the node early. The timer starts when the leader first has the node's current version, so a new
+// leader restarts all timers. The timers are sorted by deadline and follow the tree's changes, so
+// a node that neither changes nor expires costs nothing. Each incarnation has its own Expiry.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
@@ -21,27 +24,47 @@ class Expiry {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
 
+    /// The most nodes that a new leader reads in one loop iteration, and the most removals that may
+    /// be unapplied. So neither the loop nor the log is blocked by a large registry.
+    static constexpr std::size_t batch_size = 256;
+
     Expiry(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// On the leader, checks the next batch of nodes and proposes the removal of the expired ones.
-    /// Continues where the previous call stopped.
-    void on_heartbeat();
+    /// On the leader, updates the timers and proposes the removal of the expired nodes. Call it in
+    /// every loop iteration.
+    void on_turn();
+    Nanos next_deadline() const;
 
 private:
-    struct Seen {
+    /// Paths by deadline. They point into the keys of `timers_`.
+    using Deadlines = std::multimap<Nanos, std::string_view>;
+    struct Timer {
         std::uint64_t changed_at = 0;
         std::uint64_t children_at = 0;
-        Nanos since{};
+        Deadlines* list = nullptr;  ///< `running_` or `proposed_`
+        Deadlines::iterator deadline = {};
     };
-    void check_node(const std::string& path);
+
+    bool has_unread_changes() const;
+    void read_inherited_nodes();
+    /// Starts, keeps or cancels the timer of `node`, which is null if it was removed.
+    void update_timer(std::string_view path, const registry::Node* node, Nanos since);
+    /// Returns how long `node` may stay as it is, or `never`.
+    Nanos timeout_of(const registry::Node& node) const;
+    void propose_first_of(Deadlines& list);
 
     const Context& context_;
     const GroupState& group_;
     const Propose propose_;
-    std::map<std::string, Seen> seen_;
-    /// The path at which the next call resumes its scan of the expirable nodes.
-    std::string next_;
+    /// The tree that the timers reflect. It is empty unless this member leads.
+    std::optional<registry::Tree> seen_;
+    Nanos leads_since_{};
+    /// The path at which a new leader continues to read the nodes that it has inherited.
+    std::optional<std::string> next_inherited_;
+    std::map<std::string, Timer, std::less<>> timers_;
+    Deadlines running_;   ///< by the time of expiry
+    Deadlines proposed_;  ///< by the time at which the proposal is repeated, as it may be lost
 };
 
 }  // namespace quorate::group

@@ -26,13 +26,20 @@ struct Leading : AmongOthers {
     void make_note() {
         change(registry::Create{
             .path = "/note", .lifetime = registry::Lifetime::expiring, .expires_after_ms = 100});
-        expiry.on_heartbeat();
+        expiry.on_turn();
+    }
+    void make_many(const std::string& prefix, std::size_t count, std::uint64_t life_ms) {
+        for (std::size_t i = 0; i < count; ++i) {
+            change(registry::Create{.path = prefix + std::to_string(i),
+                                    .lifetime = registry::Lifetime::expiring,
+                                    .expires_after_ms = life_ms});
+        }
     }
     /// Advances the clock by `time`, and returns the paths proposed for removal.
     std::vector<std::string> ended_after(Nanos time) {
         pass(time);
         ended.clear();
-        expiry.on_heartbeat();
+        expiry.on_turn();
         return ended;
     }
 
@@ -49,7 +56,11 @@ TEST(Expiry, RemovesANodeWhenItsTtlHasElapsedDespiteClockDrift) {
     here.make_note();
     EXPECT_EQ(here.ended_after(101ms), Leading::Paths{});
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/note"});
-    EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/note"}) << "until it is gone";
+    const Nanos heartbeat = here.context.timing().heartbeat;
+    EXPECT_EQ(here.ended_after(heartbeat), Leading::Paths{"/note"}) << "until it is gone";
+    here.change(registry::Remove{"/note"});
+    EXPECT_EQ(here.ended_after(heartbeat), Leading::Paths{});
+    EXPECT_EQ(here.expiry.next_deadline(), base::never);
 }
 
 TEST(Expiry, RestartsTheTtlAfterEachChange) {
@@ -106,6 +117,56 @@ TEST(Expiry, KeepsAnEmptyContainerForTheGracePeriod) {
         EXPECT_EQ(here.ended_after(59s), Leading::Paths{});
     }
     EXPECT_EQ(here.ended_after(1s), Leading::Paths{"/jobs"});
+}
+
+TEST(Expiry, RemovesAContainerWhoseCounterWasCopiedFromAnotherEnsemble) {
+    Leading here;
+    here.change(registry::Create{.path = "/jobs", .lifetime = registry::Lifetime::container});
+    EXPECT_EQ(here.ended_after(1h), Leading::Paths{});
+    here.change(registry::SetStat{.path = "/jobs", .children_ever = 1});
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{"/jobs"});
+}
+
+TEST(Expiry, KeepsANodeWhoseTtlExceedsTheRangeOfTheClock) {
+    Leading here;
+    here.make_many("/a", 1, std::uint64_t{1} << 44);
+    here.make_many("/b", 1, std::uint64_t{1} << 63);
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
+    EXPECT_EQ(here.ended_after(1h), Leading::Paths{});
+}
+
+TEST(Expiry, ReadsInheritedNodesInBatchesAndThenSleepsUntilTheFirstDeadline) {
+    Leading here;
+    here.make_many("/long", 3 * Expiry::batch_size, 3'600'000);
+    here.make_many("/short", 2, 100);
+    const Nanos elected_at = here.context.now();
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
+    for (int turn = 0; turn < 3; ++turn) {
+        EXPECT_EQ(here.expiry.next_deadline(), here.context.now());
+        if (turn == 1) here.change(registry::Set{"/short1", Payload("again")});
+        EXPECT_EQ(here.ended_after(10ms), Leading::Paths{});
+    }
+    EXPECT_GT(here.expiry.next_deadline(), elected_at + 101ms);
+    EXPECT_EQ(here.ended_after(72ms), Leading::Paths{"/short0"});
+    here.change(registry::Remove{"/short0"});
+    EXPECT_EQ(here.ended_after(19ms), Leading::Paths{});
+    EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/short1"});
+    here.change(registry::Remove{"/short1"});
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
+    EXPECT_GT(here.expiry.next_deadline(), elected_at + 1h);
+}
+
+TEST(Expiry, LimitsTheRemovalsThatAreUnapplied) {
+    Leading here;
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
+    here.make_many("/note", Expiry::batch_size + 5, 100);
+    EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
+    const Leading::Paths first = here.ended_after(1s);
+    ASSERT_EQ(first.size(), Expiry::batch_size);
+    EXPECT_GT(here.expiry.next_deadline(), here.context.now());
+    here.change(registry::Remove{first.front()});
+    EXPECT_EQ(here.expiry.next_deadline(), here.context.now());
+    EXPECT_EQ(here.ended_after(0ms).size(), 1U);
 }
 
 }  // namespace
