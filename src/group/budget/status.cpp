@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "group/budget/layout.h"
+#include "registry/differences.h"
 #include "registry/path.h"
 #include "wire/frame.h"
 
@@ -39,21 +40,48 @@ void describe_holders(const State& state, std::size_t most, std::vector<HolderSt
 
 }  // namespace
 
-void describe_budgets(const registry::Registry& registry, std::vector<BudgetStatus>& budgets) {
-    base::RecyclingVector<std::string_view> paths;
-    for (const auto& [session, locks] : registry.locks()) {
-        for (const std::string& lock : locks) {
-            if (registry::name_in(lock).starts_with(holder_prefix))
-                paths.push_back(registry::parent_of(lock));
+void BudgetFinder::update(const registry::Registry& registry, std::vector<BudgetStatus>& budgets) {
+    const registry::Tree& tree = registry.tree();
+    if (seen_ == tree) return;
+    std::size_t locks = 0;
+    for (const auto& [session, paths] : registry.locks()) locks += paths.size();
+    const auto visit = [this](std::string_view path, const registry::Node* node) {
+        note(path, node);
+    };
+    if (!seen_ || !registry::for_each_difference(*seen_, tree, visit, locks)) {
+        paths_.clear();
+        for (const auto& [session, paths] : registry.locks()) {
+            for (const std::string& path : paths) note_lock(path);
         }
     }
-    std::ranges::sort(paths);
-    paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
+    seen_ = locks > 0 ? std::optional(tree) : std::nullopt;
+    describe(tree, budgets);
+}
+
+void BudgetFinder::note(std::string_view path, const registry::Node* node) {
+    if (node != nullptr) {
+        if (node->lifetime == registry::Lifetime::lock) note_lock(path);
+    } else if (const auto budget = paths_.find(path); budget != paths_.end()) {
+        paths_.erase(budget);
+    }
+}
+
+void BudgetFinder::note_lock(std::string_view path) {
+    if (registry::name_in(path).starts_with(holder_prefix))
+        paths_.emplace(registry::parent_of(path));
+}
+
+void BudgetFinder::describe(const registry::Tree& tree, std::vector<BudgetStatus>& budgets) {
     std::size_t count = 0;
     std::size_t listed_holders = 0;
-    for (const std::string_view path : paths) {
-        if (count == wire::max_listed_budgets) break;
-        const State state = read_state(registry.tree().find(path));
+    for (auto next = paths_.begin(); next != paths_.end() && count < wire::max_listed_budgets;) {
+        const std::string_view path = *next;
+        const State state = read_state(tree.find(path));
+        if (std::ranges::none_of(state.holders, &Holder::is_present)) {
+            next = paths_.erase(next);
+            continue;
+        }
+        ++next;
         if (!state.is_complete()) continue;
         if (count == budgets.size()) budgets.emplace_back();
         BudgetStatus& status = budgets[count++];
@@ -66,6 +94,10 @@ void describe_budgets(const registry::Registry& registry, std::vector<BudgetStat
         listed_holders += status.holders.size();
     }
     budgets.resize(count);
+}
+
+void describe_budgets(const registry::Registry& registry, std::vector<BudgetStatus>& budgets) {
+    BudgetFinder().update(registry, budgets);
 }
 
 }  // namespace quorate::group::budget

@@ -25,16 +25,19 @@ public:
     Impl(Registry::Impl& registry, std::string path, const BudgetOptions& options)
         : path_(std::move(path)),
           options_(options),
+          invalid_options_(budget::check_options(path_, options)),
           backend_(registry.backend()),
-          node_(registry.keep(
-              {.path = budget::child_path(path_, budget::holder_prefix) + unique_name() + "-",
-               .lifetime = registry::Lifetime::lock,
-               .numbered = true,
-               .make_parents = true},
-              [this](const PartDone& done) {
-                  if (done.error) node_->drop();  // evaluate() tries again
-                  note_outcome(done.error);
-              })),
+          // Sequence numbers begin again if the registry loses the budget, so they alone could
+          // give this holder's former path to another holder.
+          node_(registry.keep({.path = budget::child_path(path_, budget::holder_prefix) +
+                                       backend_->unique_name() + "-",
+                               .lifetime = registry::Lifetime::lock,
+                               .numbered = true,
+                               .make_parents = true},
+                              [this](const PartDone& done) {
+                                  if (done.error) node_->drop();  // evaluate() tries again
+                                  note_outcome(done.error);
+                              })),
           requested_total_(options.total),
           total_(options.total) {}
 
@@ -45,7 +48,6 @@ public:
         node_->drop();
     }
     std::size_t recheck() override;
-    std::string_view watched() const override { return path_; }
 
     void want(budget::Amount amount) {
         if (std::exchange(want_, amount) != amount) schedule();
@@ -63,21 +65,16 @@ public:
 private:
     using Facts = group::RegistryBackend::MemberFacts;
 
-    /// Sequence numbers begin again if the registry loses the budget, so they alone could give
-    /// this holder's former path to another holder.
-    std::string unique_name() const {
-        const MemberId member = backend_->usable() ? backend_->published.summary().id : MemberId{};
-        return MemberId{member.high, ++backend_->contenders}.hex();
-    }
     void schedule() {
-        if (backend_->usable() && !std::exchange(is_scheduled_, true))
-            backend_->recheck(weak_from_this());
+        if (backend_->usable()) backend_->recheck(shared_from_this());
     }
+    /// Returns the contents of the budget's node, and parses them only if they have changed.
+    const budget::State& stored_state();
     void check_at(base::Nanos elapsed);
     void evaluate(const Facts& facts);
     void read_terms(const budget::State& state, const Facts& facts);
     void identify(const registry::Node* own);
-    void take_part(budget::State& state, const Facts& facts);
+    void take_part(budget::State state, const Facts& facts);
     void check_surplus(const budget::State& state, const Facts& facts, bool is_confirmed);
     std::vector<registry::Part> missing_nodes(const budget::State& state) const;
     bool may_write();
@@ -87,8 +84,10 @@ private:
 
     const std::string path_;
     const BudgetOptions options_;
+    const std::optional<Error> invalid_options_;
     const std::shared_ptr<const group::RegistryBackend> backend_;
     const std::shared_ptr<group::PersistentNode> node_;
+    budget::State stored_;  ///< It points into the tree, so read it only through stored_state().
     budget::OwnClaim claim_;
     budget::Upkeep upkeep_;
     /// The last stored values that this holder has accepted, or at first those of its options. It
@@ -108,7 +107,6 @@ private:
     bool is_writing_ = false;
     bool wrote_record_last_ = false;  ///< lets duties alternate with wishes that always change
     base::Nanos write_at_{};          ///< the earliest time of the next write
-    bool is_scheduled_ = false;
     bool has_ended_ = false;
     std::function<void(std::uint64_t)> handler_;
     std::optional<budget::Amount> reported_;
@@ -129,12 +127,13 @@ private:
 void Budget::Impl::begin() {
     node_->set_dependent(weak_from_this());
     if (!backend_->usable()) return;
+    backend_->listeners.watch(shared_from_this(), {&path_, 1});
     if (!backend_->member) {
         misfit_ = Error{ErrorCode::bad_argument,
                         "budget " + path_ +
                             ": a ZooKeeper ensemble has no leases that bound a share: use the "
                             "registry of a group"};
-        return;
+        return schedule();
     }
     read_terms({}, backend_->member());
     floor_ = misfit_ ? 0 : options_.floor;
@@ -169,7 +168,7 @@ Request Budget::Impl::set_total(budget::Amount total, Completion done) {
     if (misfit_) return *misfit_;
     if (auto problem = budget::check_floors(path_, terms_, total)) return *problem;
     // A member's requests apply in order, so these nodes exist in time.
-    const budget::State state = budget::read_state(backend_->tree().find(path_));
+    const budget::State& state = stored_state();
     auto missing = missing_nodes(state);
     if (!missing.empty()) (void)backend_->ask(std::move(missing), [](const RequestDone&) {});
     std::vector<registry::Part> parts{registry::Set{budget::child_path(path_, budget::total_name),
@@ -183,7 +182,6 @@ Request Budget::Impl::set_total(budget::Amount total, Completion done) {
 }
 
 std::size_t Budget::Impl::recheck() {
-    is_scheduled_ = false;
     if (has_ended_ || !backend_->usable()) return 0;
     if (!backend_->member) return report();
     const Facts facts = backend_->member();
@@ -200,8 +198,8 @@ std::size_t Budget::Impl::recheck() {
 
 void Budget::Impl::check_at(base::Nanos elapsed) {
     if (elapsed != base::never)
-        backend_->look_later_once(weak_from_this(),
-                                  backend_->monotonic() + (elapsed - backend_->elapsed()));
+        backend_->look_later(shared_from_this(),
+                             backend_->monotonic() + (elapsed - backend_->elapsed()));
 }
 
 std::size_t Budget::Impl::report() {
@@ -212,8 +210,13 @@ std::size_t Budget::Impl::report() {
     return 1;
 }
 
+const budget::State& Budget::Impl::stored_state() {
+    if (take_change()) stored_ = budget::read_state(backend_->tree().find(path_));
+    return stored_;
+}
+
 void Budget::Impl::evaluate(const Facts& facts) {
-    budget::State state = budget::read_state(backend_->tree().find(path_));
+    const budget::State& state = stored_state();
     read_terms(state, facts);
     claim_.expire(backend_->elapsed());
     const bool fits = !misfit_ && state.is_complete();
@@ -231,7 +234,7 @@ void Budget::Impl::evaluate(const Facts& facts) {
 /// Updates `misfit_`, `terms_` and the total.
 void Budget::Impl::read_terms(const budget::State& state, const Facts& facts) {
     std::optional<Error> problem = backend_->never();
-    if (!problem) problem = budget::check_options(path_, options_);
+    if (!problem) problem = invalid_options_;
     const budget::Terms own = budget::terms_of(options_, facts.spec);
     if (problem) {
         misfit_ = problem;
@@ -270,7 +273,7 @@ void Budget::Impl::identify(const registry::Node* own) {
     if (backend_->usable()) backend_->published.guard({node_->path(), token, removed_});
 }
 
-void Budget::Impl::take_part(budget::State& state, const Facts& facts) {
+void Budget::Impl::take_part(budget::State state, const Facts& facts) {
     const base::Nanos now = backend_->elapsed();
     const budget::Upkeep::Moment moment{
         .now = now,
@@ -416,7 +419,6 @@ void Budget::Impl::note_outcome(const std::optional<Error>& error) {
 Budget::Budget(Registry& registry, std::string path, BudgetOptions options)
     : impl_(std::make_shared<Impl>(registry.impl_, std::move(path), options)) {
     impl_->begin();
-    registry.impl_.add_listener(impl_);
 }
 Budget::Budget(Budget&&) noexcept = default;
 Budget& Budget::operator=(Budget&& other) noexcept {

@@ -5,12 +5,14 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/hidden.h"
+#include "base/recycling.h"
 #include "group/component/persistent_node.h"
 #include "group/component/registry_impl.h"
 #include "quorate/recipes/contenders.h"
@@ -30,6 +32,10 @@ constexpr std::string_view shared_mark_of_curator = "__READ__";
 /// the leader to confirm its session.
 constexpr base::Nanos until_confirmed = std::chrono::milliseconds(10);
 
+/// The most contenders that a waiter watches one by one. A waiter at a larger semaphore watches the
+/// whole queue instead.
+constexpr std::size_t max_watched_blockers = 32;
+
 enum class Queues { not_at_all, alone, shared };
 
 /// Classifies a child of the lock's node. Client libraries use different names, but all contenders
@@ -39,14 +45,6 @@ Queues how_it_queues(std::string_view name, bool ephemeral) {
     const bool shares =
         name.find(shared_mark) != name.npos || name.find(shared_mark_of_curator) != name.npos;
     return shares ? Queues::shared : Queues::alone;
-}
-
-/// Returns a node name that is unique within this session, so that PersistentNode can recognize its
-/// own node. The name starts with 32 hex digits, as in kazoo. The first 16 are the same for all
-/// contenders of a member.
-std::string name_of_contender(MemberId member, std::uint64_t number, bool shared) {
-    const MemberId unique{member.high, number};
-    return unique.hex() + std::string(shared ? shared_mark : exclusive_mark);
 }
 
 /// Returns true if `other` is ahead of `own` in the queue and conflicts with it.
@@ -65,20 +63,19 @@ public:
         : options_(options),
           queue_(std::move(path)),
           backend_(registry.backend()),
-          node_(registry.keep(
-              {.path = queue_ + "/" +
-                       name_of_contender(own_id(), ++backend_->contenders, options.shared),
-               .data = Payload(options.name),
-               .lifetime = registry::Lifetime::lock,
-               .numbered = true,
-               .make_parents = true},
-              [this](const PartDone& handled) { report_refusal(handled); })) {}
+          node_(registry.keep({.path = queue_ + "/" + backend_->unique_name() +
+                                       std::string(options.shared ? shared_mark : exclusive_mark),
+                               .data = Payload(options.name),
+                               .lifetime = registry::Lifetime::lock,
+                               .numbered = true,
+                               .make_parents = true},
+                              [this](const PartDone& handled) { report_refusal(handled); })) {}
 
     void begin() { node_->set_dependent(weak_from_this()); }
     void acquire() {
         wanted_ = true;
         node_->want();
-        if (backend_->usable()) backend_->recheck(weak_from_this());
+        if (backend_->usable()) backend_->recheck(shared_from_this());
     }
     void release() {
         wanted_ = is_blocked_ = false;
@@ -87,9 +84,6 @@ public:
         node_->drop();
     }
     std::size_t recheck() override;
-    /// Returns the path that this contender waits on, or an empty string if it is not blocked. Its
-    /// own node is watched by `node_`.
-    std::string_view watched() const override { return waits_for_; }
 
     bool held() const {
         const std::uint64_t session = session_.load();
@@ -108,10 +102,6 @@ public:
     std::function<void(const Error&)> refused;
 
 private:
-    /// Returns this member's id, or an empty id in a forked child, which is not a member.
-    MemberId own_id() const {
-        return backend_->usable() ? backend_->published.summary().id : MemberId{};
-    }
     bool is_revoked() const { return token_.load() <= backend_->session().revoked(); }
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();
@@ -123,9 +113,7 @@ private:
         const base::Nanos now = backend_->elapsed();
         return now < until || now < shown.until(session);
     }
-    /// Returns true if a single conflicting contender is enough to block this contender, so that it
-    /// only needs to watch one node.
-    bool has_one_blocker() const { return options_.shared || options_.holders == 1; }
+    /// Returns whether it is the turn of `own`. Otherwise fills `waits_for_`.
     bool is_first(const registry::Node& own);
     /// Passes an error from `node_` to the `refused` handler. `node_` calls this only while the
     /// lock is wanted, so never after the Lock is destroyed.
@@ -140,9 +128,8 @@ private:
     const std::shared_ptr<group::PersistentNode> node_;
     bool wanted_ = false;
     bool is_blocked_ = false;
-    std::string blocker_;  ///< the name of the nearest conflicting node ahead, as of the last check
-    /// The path that watched() returns: the blocker's or the queue's; empty if not blocked
-    std::string waits_for_;
+    /// The watched paths, if this contender is blocked. Its own node is watched by `node_`.
+    std::vector<std::string> waits_for_;
     /// While it is this contender's turn to hold the lock, the id of the session that owns the
     /// contender's node. Otherwise 0.
     std::atomic<std::uint64_t> session_{0};
@@ -151,41 +138,50 @@ private:
     std::uint64_t reported_token_ = 0;
 };
 
+/// A contender is blocked for as long as its nearest `enough` blockers exist. It watches only
+/// those, so a release concerns at most `enough` exclusive waiters.
 bool Lock::Impl::is_first(const registry::Node& own) {
-    const registry::Node* queue = backend_->tree().find(queue_);
-    // Fast path: if one conflicting contender is enough to block this one, and the last known
-    // blocker still exists, the queue need not be scanned.
-    const registry::ChildEntry* blocker =
-        blocker_.empty() ? nullptr : queue->children.entry(blocker_);
-    if (blocker != nullptr && has_one_blocker() && is_blocking(*blocker, own, options_.shared)) {
+    const registry::Children& queue = backend_->tree().find(queue_)->children;
+    const auto still_blocks = [&](const std::string& path) {
+        const registry::ChildEntry* other =
+            path != queue_ ? queue.entry(registry::name_in(path)) : nullptr;
+        return other != nullptr && is_blocking(*other, own, options_.shared);
+    };
+    if (!waits_for_.empty() && std::ranges::all_of(waits_for_, still_blocks)) return false;
+    const std::size_t enough = options_.shared ? 1 : options_.holders;
+    const bool watches_queue = enough > max_watched_blockers;
+    base::RecyclingVector<const registry::ChildEntry*> blockers;
+    for (const registry::ChildEntry& other : queue) {
+        if (watches_queue && blockers.size() == enough) break;
+        if (is_blocking(other, own, options_.shared)) blockers.push_back(&other);
+    }
+    if (blockers.size() < enough) return true;
+    if (watches_queue) {
+        waits_for_.assign(1, queue_);
         return false;
     }
-    blocker_.clear();
-    std::uint32_t before = 0;
-    std::uint64_t latest = 0;
-    for (const registry::ChildEntry& other : queue->children) {
-        if (!is_blocking(other, own, options_.shared)) continue;
-        ++before;
-        if (other.node->created_at < latest) continue;
-        latest = other.node->created_at;
-        blocker_ = registry::view(other.name);
-    }
-    return options_.shared ? before == 0 : before < options_.holders;
+    const auto last = blockers.begin() + static_cast<std::ptrdiff_t>(enough);
+    std::ranges::partial_sort(blockers, last, std::greater(),
+                              [](const auto* other) { return other->node->created_at; });
+    waits_for_.clear();
+    for (auto other = blockers.begin(); other != last; ++other)
+        waits_for_.push_back(queue_ + "/" + std::string(registry::view((*other)->name)));
+    return false;
 }
 
 std::size_t Lock::Impl::recheck() {
     const registry::Node* own = wanted_ ? node_->find() : nullptr;
     const bool first = own != nullptr && is_first(*own);
     is_blocked_ = own != nullptr && !first;
-    waits_for_.clear();
-    if (is_blocked_) waits_for_ = has_one_blocker() ? queue_ + "/" + blocker_ : queue_;
+    if (!is_blocked_) waits_for_.clear();
+    backend_->listeners.watch(shared_from_this(), waits_for_);
     token_ = first ? own->created_at : 0;
     session_.store(first ? own->session : 0);
     const std::uint64_t now = token();
     // It is this contender's turn, but the lock is not held until the leader has confirmed the
     // session. Check again shortly.
     if (first && now == 0) {
-        backend_->look_later(weak_from_this(), backend_->monotonic() + until_confirmed);
+        backend_->look_later(shared_from_this(), backend_->monotonic() + until_confirmed);
     }
     if (now == reported_token_) return 0;
     std::size_t handled = 0;
@@ -208,7 +204,6 @@ std::size_t Lock::Impl::recheck() {
 Lock::Lock(Registry& registry, std::string path, LockOptions options)
     : impl_(std::make_shared<Impl>(registry.impl_, std::move(path), options)) {
     impl_->begin();
-    registry.impl_.add_listener(impl_);
 }
 Lock::Lock(Lock&&) noexcept = default;
 Lock& Lock::operator=(Lock&& other) noexcept {

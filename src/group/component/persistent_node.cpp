@@ -54,11 +54,26 @@ void PersistentNode::set(std::string data) {
 /// call user handlers, which must run only in a dispatch.
 void PersistentNode::restart() {
     if (std::exchange(failed_permanently_, false)) reason_.reset();
-    if (backend_->usable()) backend_->recheck(weak_from_this());
+    if (backend_->usable()) backend_->recheck(shared_from_this());
+}
+
+std::size_t PersistentNode::recheck() {
+    follow();
+    const std::shared_ptr<TreeListener> dependent = dependent_.lock();
+    return dependent && backend_->usable() ? dependent->recheck() : 0;
 }
 
 void PersistentNode::follow() {
     if (!backend_->usable()) return;
+    // The path is watched even while another component's node occupies it. A sequential node has
+    // no path until its first creation.
+    const std::string& watched = how_.numbered ? path_ : how_.path;
+    if (!watched.empty()) backend_->listeners.watch(shared_from_this(), {&watched, 1});
+    advance();
+    if (is_over()) backend_->idle_nodes.insert(number_);
+}
+
+void PersistentNode::advance() {
     if (wanted_ && !failed_permanently_) {
         if (const auto why = backend_->never()) return refuse(*why);
     }
@@ -68,7 +83,7 @@ void PersistentNode::follow() {
     }
     if (in_flight_ || backend_->session().session() == 0) return;
     if (backend_->monotonic() < again_at_) {
-        return backend_->look_later(weak_from_this(), again_at_);
+        return backend_->look_later(shared_from_this(), again_at_);
     }
     open_ != 0 ? retry_request() : reconcile();
 }
@@ -132,7 +147,9 @@ const registry::ChildEntry* PersistentNode::find_unconfirmed() const {
             if (!registry::is_numbered(name)) continue;
             name.remove_suffix(registry::sequence_number_width);
         }
-        const auto owns = [&](const auto& other) { return other->created_at_ == node.created_at; };
+        const auto owns = [&](const auto& other) {
+            return other.second->created_at_ == node.created_at;
+        };
         if (name == registry::name_in(how_.path) && std::none_of(all_.begin(), all_.end(), owns))
             return &entry;
     }
@@ -143,9 +160,10 @@ const registry::ChildEntry* PersistentNode::find_unconfirmed() const {
 /// next request. Defers both while the node may belong to an object that still awaits its response.
 void PersistentNode::adopt() {
     const registry::ChildEntry* entry = find_unconfirmed();
-    const auto may_own = [&](const auto& other) {
-        return other->stage_ == Stage::being_made && other->how_.path == how_.path &&
-               other->created_after_ < entry->node->created_at;
+    const auto may_own = [&](const auto& each) {
+        const PersistentNode& other = *each.second;
+        return other.stage_ == Stage::being_made && other.how_.path == how_.path &&
+               other.created_after_ < entry->node->created_at;
     };
     if (entry != nullptr && std::any_of(all_.begin(), all_.end(), may_own)) return try_later();
     may_be_there_ = false;
@@ -219,7 +237,7 @@ void PersistentNode::mark_created(PartDone node) {
     removal_requested_ = false;
     path_ = node.path;
     created_at_ = node.created_at;
-    backend_->recheck(dependent_);
+    backend_->recheck(shared_from_this());
     if (callback_ && wanted_) callback_(node);
 }
 
@@ -258,7 +276,7 @@ void PersistentNode::write_failed(const Error& why) {
         to_write_ = true;
         return try_later();
     }
-    backend_->recheck(weak_from_this());  // drop() may have been called during the write
+    backend_->recheck(shared_from_this());  // drop() may have been called during the write
     // no_node is not reported, because a missing node is recreated with the new data.
     if (wanted_ && why.code != ErrorCode::no_node) report_error(why);
 }
@@ -289,7 +307,7 @@ void PersistentNode::retry_request() {
 
 void PersistentNode::try_later() {
     again_at_ = backend_->monotonic() + retry_pause;
-    backend_->look_later(weak_from_this(), again_at_);
+    backend_->look_later(shared_from_this(), again_at_);
 }
 
 /// Records a failure to create the node. If the node is still wanted, passes a permanent error or

@@ -2,7 +2,7 @@
 // again in each new session, and removes it when it is no longer wanted. Lock and Presence are
 // built on it.
 //
-//   auto node = std::make_shared<PersistentNode>(backend, all, create, callback);
+//   auto node = std::make_shared<PersistentNode>(backend, all, number, create, callback);
 //   node->want();        // schedules the creation for the next dispatch
 //   node->follow();      // call when the tree or the session has changed
 //   if (const registry::Node* own = node->find()) …
@@ -17,10 +17,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "group/component/registry_backend.h"
 #include "group/thread/published.h"
@@ -40,13 +40,15 @@ public:
     /// creation error is reported once.
     using StatusCallback = std::function<void(const PartDone&)>;
 
-    using List = std::vector<std::shared_ptr<PersistentNode>>;
+    using List = std::map<std::uint64_t, std::shared_ptr<PersistentNode>>;
 
     /// `all` lists the registry's PersistentNodes, and must stay valid while `backend` is usable.
+    /// `number` is this one's key in it.
     PersistentNode(std::shared_ptr<const RegistryBackend> backend, const List& all,
-                   registry::Create how, StatusCallback callback)
+                   std::uint64_t number, registry::Create how, StatusCallback callback)
         : backend_(std::move(backend)),
           all_(all),
+          number_(number),
           how_(std::move(how)),
           callback_(std::move(callback)) {}
 
@@ -62,15 +64,9 @@ public:
     /// session.
     const registry::Node* find() const;
     const std::string& path() const { return path_; }
-    /// Returns the node's path, which is watched even while another component's node occupies it.
-    /// For a sequential node, the path is empty until the first creation.
-    std::string_view watched() const override { return how_.numbered ? path_ : how_.path; }
-    std::size_t recheck() override {
-        follow();
-        return 0;
-    }
-    /// Sets the listener, such as a Lock, whose recheck() is scheduled each time the node is
-    /// created.
+    std::size_t recheck() override;
+    /// Sets the listener, such as a Lock, that is rechecked whenever the node may have been created
+    /// or removed.
     void set_dependent(std::weak_ptr<TreeListener> listener) { dependent_ = std::move(listener); }
     /// Returns true if no work remains: the node is not wanted and certainly does not exist.
     bool is_over() const {
@@ -81,6 +77,7 @@ private:
     enum class Stage : std::uint8_t { absent, being_made, there, being_removed };
 
     void restart();
+    void advance();
     void reconcile();
     bool can_be_made();
     void make();
@@ -103,6 +100,7 @@ private:
 
     const std::shared_ptr<const RegistryBackend> backend_;
     const List& all_;
+    const std::uint64_t number_;
     registry::Create how_;
     const StatusCallback callback_;
     Stage stage_ = Stage::absent;

@@ -111,16 +111,6 @@ std::vector<registry::Access> list_of(const std::vector<Access>& access) {
     return list;
 }
 
-/// Erases the nodes that have no owner and no remaining work. Destroys them only once `nodes` is
-/// consistent again, because a node's callback may own a Presence, whose destructor reads `nodes`.
-void erase_finished(group::PersistentNode::List& nodes) {
-    group::PersistentNode::List finished;
-    for (auto& node : nodes) {
-        if (node->is_over() && node.use_count() == 1) finished.push_back(std::move(node));
-    }
-    if (!finished.empty()) std::erase(nodes, nullptr);
-}
-
 }  // namespace
 
 registry::Create creation(std::string path, std::string data, const NodeOptions& options) {
@@ -270,17 +260,14 @@ std::string_view to_string(Session session) {
 
 // ---- Registry::Impl ----
 
-namespace {
-constexpr std::uint64_t not_by_all = ~std::uint64_t{0};
-}
-
 /// Closes the backend and clears all handlers. A handler may own the view that holds it, which
 /// would otherwise be a reference cycle.
 Registry::Impl::~Impl() {
     backend_->open = false;
-    for (const auto* views : {&views_, &session_views_}) {
-        for (const auto& each : *views) {
-            const auto view = each.lock();
+    for (group::Watchers* views : {&views_, &session_views_}) {
+        views->schedule_all();
+        while (views->has_due()) {
+            const auto view = views->take_due<View::Watching>();
             if (!view) continue;
             view->changed = nullptr;
             view->session = nullptr;
@@ -316,21 +303,14 @@ std::optional<Error> Registry::Impl::problem() const {
 View Registry::Impl::watch(std::string path, bool whole_tree,
                            std::function<void(const Change&)> changed) {
     begin_reading();
-    auto watching = std::make_shared<View::Watching>(
-        View::Watching{std::move(path), std::move(changed), {}, 0, whole_tree});
-    if (views_.size() >= prune_threshold_) forget_ended();
-    views_.push_back(watching);
-    fresh_ = true;
+    auto watching = std::make_shared<View::Watching>();
+    watching->path = std::move(path);
+    watching->changed = std::move(changed);
+    watching->whole_tree = whole_tree;
+    views_.watch(watching, {&watching->path, 1});
+    views_.schedule(watching);
     request_notifications();
     return View(std::move(watching));
-}
-
-void Registry::Impl::forget_ended() {
-    // A nonzero next_ is the position of an unfinished notify_views() in views_, and erasing would
-    // invalidate it.
-    if (next_ != 0) return;
-    std::erase_if(views_, [](const auto& view) { return view.expired(); });
-    prune_threshold_ = std::max<std::size_t>(16, 2 * views_.size());
 }
 
 /// Asks the worker to wake the component on changes, and triggers a dispatch now.
@@ -340,39 +320,20 @@ void Registry::Impl::request_notifications() {
 }
 
 /// Publishes the watched paths to the worker, so that it wakes the component only for tree changes
-/// at or below them. If nothing is watched, turns the wake-ups off. Returns false if the paths are
-/// unchanged.
-bool Registry::Impl::publish_watched_paths() {
+/// at or below them. If nothing is watched, turns the wake-ups off.
+void Registry::Impl::publish_watched_paths() {
     // The worker compares every watched path after each tree change. Beyond this many paths, it is
     // cheaper to watch "/" and wake the component for every change.
     constexpr std::size_t most = 64;
     watched_.clear();
-    const auto add = [this](const std::string_view path) {
-        if (!path.empty() && watched_.size() <= most) watched_.push_back(path);
-    };
-    for (const auto& node : kept_) {
-        if (watched_.size() > most) break;
-        add(node->watched());
-    }
-    for (const auto& each : listeners_) {
-        if (watched_.size() > most) break;
-        if (const auto listener = each.lock()) add(listener->watched());
-    }
-    for (const auto& each : views_) {
-        if (watched_.size() > most) break;
-        if (const auto view = each.lock()) add(view->path);
-    }
-    const bool nobody = watched_.empty() && kept_.empty() && listeners_.empty() &&
-                        std::all_of(session_views_.begin(), session_views_.end(),
-                                    [](const auto& view) { return view.expired(); });
-    if (nobody) published_.set_watched(false);
+    if (views_.empty() && session_views_.empty() && backend_->listeners.empty())
+        published_.set_watched(false);
+    backend_->listeners.list_paths(watched_, most);
+    views_.list_paths(watched_, most);
     if (watched_.size() > most) watched_.assign(1, "/");
-    if (std::equal(published_paths_.begin(), published_paths_.end(), watched_.begin(),
-                   watched_.end()))
-        return false;
+    if (std::ranges::equal(published_paths_, watched_)) return;
     published_paths_.assign(watched_.begin(), watched_.end());
     published_.watch(published_paths_);
-    return true;
 }
 
 /// Returns true if, since the last call, the session's id has changed, locks were revoked, or the
@@ -386,44 +347,63 @@ bool Registry::Impl::session_has_changed() {
 }
 
 void Registry::Impl::follow() {
-    if (next_ != 0) return;
+    switch_tree();
+    wake_if_due();
+}
+
+/// Compares every two consecutive trees that the component reads. A listener may have read any of
+/// them, so it must also run for a node that is created in one and removed in the next.
+void Registry::Impl::switch_tree() {
+    if (is_notifying_) return;
     const std::uint64_t published = signals_.registry_published;
-    group::SingleReaderValue<registry::Tree>& shown = published_.registry();
-    if (shown.follow()) ++trees_read_;
+    published_.registry().follow([this](const registry::Tree& before, const registry::Tree& after) {
+        backend_->listeners.schedule_changed(before, after);
+        views_.schedule_changed(before, after);
+    });
     followed_ = published;
     // A view has the tree only once notify_views() has run its handler.
-    if (std::ranges::all_of(views_, &std::weak_ptr<View::Watching>::expired))
-        report_seen(published);
+    if (views_.empty()) report_seen(published);
+}
+
+/// The worker may have checked the tree against outdated paths, and so not have woken the
+/// component.
+void Registry::Impl::wake_if_due() const {
+    if ((views_.has_due() || backend_->listeners.has_due()) && backend_->usable()) backend_->wake();
 }
 
 std::size_t Registry::Impl::dispatch() {
     published_.take_news();
-    struct WakeOnExit {  // schedules another dispatch if `wanted` is true or a handler throws
+    struct WakeOnExit {  // schedules another dispatch if a handler throws
         const group::RegistryBackend& backend;
         bool wanted = true;
         ~WakeOnExit() {
             if (wanted) backend.wake();
         }
     } wake_on_exit{*backend_};
-    const bool resumes = next_ != 0;
-    follow();
-    const std::uint64_t read = trees_read_;
+    switch_tree();
     std::size_t handled = notify_session();
-    const bool changed = session_has_changed() || checked_tree_ != trees_read_;
-    handled += changed ? run_all_listeners() : run_due_listeners();
-    erase_finished(kept_);
-    std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
+    handled += dispatch_due();
+    erase_finished();
     const std::uint64_t notified = followed_;
     handled += notify_views();
     report_seen(notified);
-    const bool others = published_.is_watched() && publish_watched_paths();
+    if (published_.is_watched()) publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
-    // If a newer tree arrived during this dispatch, the listeners and views may not have seen it.
-    // The worker checked that tree against the old watched paths, and so might not wake the
-    // component. Therefore dispatch again if the paths have changed, or if this call only resumed
-    // an interrupted round of notifications.
-    wake_on_exit.wanted = (others || resumes) && trees_read_ != read;
+    wake_on_exit.wanted = false;
     return handled;
+}
+
+/// Erases the nodes that have no owner and no remaining work. Destroys each only once `kept_` is
+/// consistent again, because a node's callback may own a Presence, whose destructor reads `kept_`.
+void Registry::Impl::erase_finished() {
+    while (!backend_->idle_nodes.empty()) {
+        const auto node = kept_.find(*backend_->idle_nodes.begin());
+        backend_->idle_nodes.erase(backend_->idle_nodes.begin());
+        if (node == kept_.end() || !node->second->is_over() || node->second.use_count() > 1)
+            continue;
+        const std::shared_ptr<group::PersistentNode> finished = std::move(node->second);
+        kept_.erase(node);
+    }
 }
 
 Session Registry::Impl::session() const {
@@ -434,14 +414,14 @@ Session Registry::Impl::session() const {
 }
 
 View Registry::Impl::watch_session(std::function<void(Session)> handler) {
-    auto watching = std::make_shared<View::Watching>(View::Watching{{}, {}, std::move(handler), 0});
-    session_views_.push_back(watching);
+    auto watching = std::make_shared<View::Watching>();
+    watching->session = std::move(handler);
+    session_views_.schedule(watching);
     request_notifications();
     return View(std::move(watching));
 }
 
 std::size_t Registry::Impl::notify_session() {
-    std::erase_if(session_views_, [](const auto& view) { return view.expired(); });
     if (session_views_.empty()) return 0;
     const Session now = session();
     const std::uint64_t number = now == Session::lost ? 0 : published_.session().session();
@@ -454,11 +434,13 @@ std::size_t Registry::Impl::notify_session() {
 }
 
 std::size_t Registry::Impl::notify_session(Session now) {
+    if (std::exchange(seen_state_, now) != now) session_views_.schedule_all();
+    session_views_.sort_due();
     std::size_t handled = 0;
     // Views that a handler adds are notified in the next dispatch.
-    const std::size_t count = session_views_.size();
-    for (std::size_t i = 0; i < count && !backend_->is_defunct(); ++i) {
-        const auto view = session_views_[i].lock();  // the handler may destroy its own view
+    for (std::size_t left = session_views_.begin_round(); left > 0 && !backend_->is_defunct();
+         --left) {
+        const auto view = session_views_.take_due<View::Watching>();
         if (!view || std::exchange(view->notified_session, now) == now) continue;
         ++handled;
         view->session(now);
@@ -467,84 +449,55 @@ std::size_t Registry::Impl::notify_session(Session now) {
 }
 
 std::size_t Registry::Impl::dispatch_due() {
-    return session_has_changed() ? run_all_listeners() : run_due_listeners();
-}
-
-std::size_t Registry::Impl::run_all_listeners() {
-    const std::uint64_t read = trees_read_;  // a handler may await() and advance the tree
-    checked_tree_ = not_by_all;  // if a handler throws, the next dispatch runs all listeners again
-    backend_->due.clear();
-    backend_->later.clear();
-    backend_->later_at = base::never;
-    // Iterate by index, because a handler may append to these vectors.
-    for (std::size_t i = 0; i < kept_.size() && !backend_->is_defunct(); ++i) {
-        std::shared_ptr(kept_[i])->recheck();
-    }
+    group::Watchers& listeners = backend_->listeners;
+    if (session_has_changed()) listeners.schedule_all();
+    if (listeners.has_timers()) listeners.schedule_timed(backend_->monotonic());
     std::size_t handled = 0;
-    for (std::size_t i = 0; i < listeners_.size() && !backend_->is_defunct(); ++i) {
-        if (const auto listener = listeners_[i].lock()) handled += listener->recheck();
+    for (std::size_t left = listeners.begin_round(); left > 0 && !backend_->is_defunct(); --left) {
+        const auto listener = listeners.take_due<group::TreeListener>();
+        if (!listener) continue;
+        try {
+            handled += listener->recheck();
+        } catch (...) {
+            backend_->recheck(listener);  // a handler has interrupted its work
+            throw;
+        }
     }
-    checked_tree_ = read;
-    return handled;
-}
-
-std::size_t Registry::Impl::run_due_listeners() {
-    group::RegistryBackend::Listeners due = std::exchange(backend_->due, {});
-    if (backend_->monotonic() >= backend_->later_at) {
-        backend_->later_at = base::never;
-        for (auto& each : std::exchange(backend_->later, {})) due.push_back(std::move(each));
-    } else if (!backend_->later.empty()) {
-        published_.look_later();
-    }
-    if (due.empty()) return 0;
-    const std::uint64_t before = std::exchange(checked_tree_, not_by_all);
-    std::size_t handled = 0;
-    for (const auto& each : due) {
-        if (backend_->is_defunct()) break;
-        if (const auto listener = each.lock()) handled += listener->recheck();
-    }
-    checked_tree_ = before;
+    if (listeners.has_timers()) published_.look_later();
     return handled;
 }
 
 std::shared_ptr<group::PersistentNode> Registry::Impl::keep(
     registry::Create how, group::PersistentNode::StatusCallback callback) {
-    kept_.push_back(std::make_shared<group::PersistentNode>(backend_, kept_, std::move(how),
-                                                            std::move(callback)));
+    auto node = std::make_shared<group::PersistentNode>(backend_, kept_, ++last_kept_,
+                                                        std::move(how), std::move(callback));
+    kept_.emplace(last_kept_, node);
+    backend_->listeners.add(node);
     request_notifications();
-    return kept_.back();
-}
-
-void Registry::Impl::add_listener(std::weak_ptr<group::TreeListener> listener) {
-    listeners_.push_back(std::move(listener));
-    request_notifications();
+    return node;
 }
 
 std::size_t Registry::Impl::notify_views() {
-    group::SingleReaderValue<registry::Tree>& shown = published_.registry();
-    if (next_ == 0 && !fresh_ && shown.last_notified() == shown.now()) return 0;
+    views_.sort_due();
     std::size_t handled = 0;
-    while (next_ < views_.size() && !backend_->is_defunct()) {
-        const auto view = views_[next_++].lock();  // the handler may destroy its own view
+    while (views_.has_due() && !backend_->is_defunct()) {
+        is_notifying_ = true;
+        const auto view = views_.take_due<View::Watching>();  // the handler may destroy its view
         if (view && notify_view(*view)) ++handled;
     }
-    next_ = 0;
-    ++round_;
-    fresh_ = false;
-    shown.mark_notified();
-    if (views_.size() >= prune_threshold_) forget_ended();
+    is_notifying_ = false;
+    published_.registry().mark_notified();
     return handled;
 }
 
 bool Registry::Impl::notify_view(View::Watching& view) const {
     const group::SingleReaderValue<registry::Tree>& shown = published_.registry();
-    const bool known = std::exchange(view.notified_round, round_) != 0;
+    const bool known = std::exchange(view.is_known, true);
     const registry::Node* was = known ? shown.last_notified().find(view.path) : nullptr;
     const registry::Node* now = shown.now().find(view.path);
     if (known && was == now) return false;
-    static const registry::Children none;
-    const registry::Children& before = was ? was->children : none;
-    const registry::Children& after = now ? now->children : none;
+    const registry::Children& before = registry::children_of(was);
+    const registry::Children& after = registry::children_of(now);
     registry::DifferencesBelow below;  // owns the paths that `change` refers to
     Change change{view.path, now ? Node(now, registry::name_in(view.path)) : Node()};
     if (now == nullptr) change.error = problem();

@@ -5,14 +5,14 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string_view>
-#include <utility>
+#include <set>
+#include <string>
 #include <vector>
 
+#include "group/component/watchers.h"
 #include "group/thread/published.h"
 #include "quorate/address.h"
 #include "quorate/events.h"
@@ -22,17 +22,14 @@
 
 namespace quorate::group {
 
-/// An object, such as a lock, that rechecks the registry when the tree or the session changes. It
-/// is used only on the component's thread.
-class TreeListener {
+/// An object, such as a lock, that rechecks the registry when the session changes, or the tree at
+/// a path that it watches in RegistryBackend::listeners. It is used only on the component's thread.
+class TreeListener : public Watcher {
 public:
     virtual ~TreeListener() = default;
     /// Rechecks the registry. Returns the number of user handlers that ran, not counting
     /// PersistentNode's status callback.
     virtual std::size_t recheck() = 0;
-    /// Returns the path whose changes matter to this listener, as of the last recheck(), or an
-    /// empty string if there is none.
-    virtual std::string_view watched() const = 0;
 };
 
 struct RegistryBackend {
@@ -64,32 +61,25 @@ struct RegistryBackend {
     std::function<MemberFacts()> member = {};  ///< empty for a ZooKeeper ensemble
     bool open = true;
     mutable std::uint64_t contenders = 0;  ///< the number of Locks and Budgets created so far
-
-    // Listeners that have asked to run even if the tree and the session are unchanged. With these
-    // lists, a dispatch need not run all listeners, of which there may be many.
-    using Listeners = std::vector<std::weak_ptr<TreeListener>>;
-    mutable Listeners due = {};    ///< listeners to run in the next dispatch
-    mutable Listeners later = {};  ///< listeners to run once `later_at` is reached
-    mutable base::Nanos later_at = base::never;
+    mutable Watchers listeners = {};       ///< of type TreeListener
+    /// The numbers of the PersistentNodes that have run out of work since the last dispatch.
+    mutable std::set<std::uint64_t> idle_nodes = {};
 
     /// Schedules `listener` to run in the next dispatch.
-    void recheck(std::weak_ptr<TreeListener> listener) const {
-        due.push_back(std::move(listener));
-        wake();
+    void recheck(const std::shared_ptr<TreeListener>& listener) const {
+        if (listeners.schedule(listener)) wake();
     }
-    /// Schedules `listener` to run at time `at` on the monotonic() clock. It may run earlier,
-    /// together with another delayed listener.
-    void look_later(std::weak_ptr<TreeListener> listener, base::Nanos at) const {
-        later.push_back(std::move(listener));
-        later_at = std::min(later_at, at);
+    /// Schedules `listener` to run by time `at` on the monotonic() clock. Any run cancels this, so
+    /// the listener must repeat the call in each run until that time.
+    void look_later(const std::shared_ptr<TreeListener>& listener, base::Nanos at) const {
+        listeners.set_timer(listener, at);
         published.look_later();
     }
-    /// Like look_later(), for a listener that may call it many times between two runs.
-    void look_later_once(const std::weak_ptr<TreeListener>& listener, base::Nanos at) const {
-        std::erase_if(later, [&](const auto& other) {
-            return !other.owner_before(listener) && !listener.owner_before(other);
-        });
-        look_later(listener, at);
+    /// Returns 32 hex digits, as in kazoo's node names, that no other Lock or Budget uses. The
+    /// first 16 are the same for all contenders of a member.
+    std::string unique_name() const {
+        const MemberId own = usable() ? published.summary().id : MemberId{};
+        return MemberId{own.high, ++contenders}.hex();
     }
     bool usable() const { return open && !is_defunct(); }
     /// Returns the version of the tree that the component currently reads.

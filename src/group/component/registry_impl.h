@@ -26,13 +26,12 @@
 namespace quorate {
 
 /// The state and handler of one watch. The component owns it through a View.
-struct QUORATE_HIDDEN View::Watching {
+struct QUORATE_HIDDEN View::Watching : group::Watcher {
     std::string path;
     std::function<void(const Change&)> changed;
     /// The handler of a session watch. It is empty for a watch on `path`.
     std::function<void(Session)> session = {};
-    /// The value of Registry::Impl::round_ when this view was last checked; 0 if never
-    std::uint64_t notified_round = 0;
+    bool is_known = false;  ///< true once the handler has received the initial state
     bool whole_tree = false;
     Session notified_session = Session::lost;
 };
@@ -68,8 +67,6 @@ public:
     /// references are gone and its node has been removed.
     std::shared_ptr<group::PersistentNode> keep(registry::Create how,
                                                 group::PersistentNode::StatusCallback callback);
-    /// Registers `listener` to run whenever the tree or the session changes.
-    void add_listener(std::weak_ptr<group::TreeListener> listener);
 
     /// Returns the identities to attach to the component's requests. They are guarded by a mutex,
     /// because any thread may make requests.
@@ -87,7 +84,7 @@ public:
     }
 
     /// Switches reads to the latest published tree, unless a round of view notifications is in
-    /// progress.
+    /// progress. Schedules the views and listeners whose paths have changed.
     void follow();
     /// Switches to the latest tree, updates persistent nodes and locks, and notifies views. Returns
     /// the number of handlers that ran.
@@ -99,18 +96,18 @@ public:
 
 private:
     void begin_reading();
+    void switch_tree();
+    void wake_if_due() const;
     /// Reports that the component's reads and views include the first `published` trees.
     void report_seen(std::uint64_t published);
     std::size_t notify_session();
     std::size_t notify_session(Session now);
     std::size_t notify_views();
     bool session_has_changed();
-    std::size_t run_all_listeners();
-    std::size_t run_due_listeners();
+    void erase_finished();
     bool notify_view(View::Watching& view) const;
-    void forget_ended();
     void request_notifications();
-    bool publish_watched_paths();
+    void publish_watched_paths();
 
     const std::shared_ptr<group::RegistryBackend> backend_;
     group::Published& published_ = backend_->published;
@@ -120,22 +117,15 @@ private:
     mutable io::Mutex identities_mutex_;
     std::vector<std::string> identities_;
     View session_handler_;
-    std::uint64_t seen_session_ = 0;  ///< the session id last reported to watches; 0 if none
-    std::vector<std::weak_ptr<View::Watching>> session_views_;
+    std::uint64_t seen_session_ = 0;      ///< the session id last reported to watches; 0 if none
+    Session seen_state_ = Session::lost;  ///< the state for which they were last scheduled
+    group::Watchers session_views_;       ///< of type View::Watching
+    group::Watchers views_;               ///< of type View::Watching
     group::PersistentNode::List kept_;
-    std::vector<std::weak_ptr<group::TreeListener>> listeners_;
-    std::vector<std::weak_ptr<View::Watching>> views_;
-    std::size_t prune_threshold_ = 16;  ///< the size of views_ at which expired views are erased
-    std::uint64_t round_ = 1;           ///< the number of the current round of view notifications
-    /// The index in views_ of the next view to notify; 0 unless a round is running or a handler
-    /// threw
-    std::size_t next_ = 0;
-    bool fresh_ = false;  ///< true if a view has not had its first notification
-    std::uint64_t trees_read_ = 0;
+    std::uint64_t last_kept_ = 0;
+    /// True while a round of view notifications is running, or was interrupted by an exception
+    bool is_notifying_ = false;
     std::uint64_t followed_ = 0;  ///< LeaseSignals::registry_published, read before the last follow
-    /// The value of trees_read_ when all listeners last ran. It is not_by_all while listeners are
-    /// running, and after a listener has thrown.
-    std::uint64_t checked_tree_ = 0;
     /// The session id, whether the session's lease was valid, and the highest revoked lock token,
     /// as of the last session_has_changed().
     std::tuple<std::uint64_t, bool, std::uint64_t> checked_session_{};
@@ -144,9 +134,10 @@ private:
 };
 
 /// Exposes Registry::Impl to code that has a registry without a Group: the ZooKeeper ensemble
-/// client, the simulator and tests.
+/// client, the recipes' timer, the simulator and tests.
 struct RegistryAlone {
     using Impl = Registry::Impl;
+    static Impl& impl_of(Registry& registry) { return registry.impl_; }
 };
 
 }  // namespace quorate

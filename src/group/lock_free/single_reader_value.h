@@ -51,6 +51,17 @@ public:
         } while (newest_.load() != newest);
         return true;
     }
+    /// Like follow(), but also calls `compare` with the former and the new value if it switches.
+    template <class Compare>
+    bool follow(Compare compare) {
+        if (!has_newer()) return false;
+        const unsigned former = now_.load();
+        former_.store(former);
+        follow();
+        compare(values_[former], now());
+        former_.store(slots);
+        return true;
+    }
     const Value& now() const { return values_[now_.load()]; }
     /// Returns the value that now() had at the last mark_notified(). The component compares it with
     /// now() to find the changes that it has yet to report.
@@ -64,15 +75,18 @@ public:
 
 private:
     bool is_in_use(unsigned slot) const {
-        // Load now_ before notified_. The reader may copy now_ to notified_ and then change now_,
-        // so the opposite order could miss a slot that is in use.
-        return slot == newest_.load() || slot == now_.load() || slot == notified_.load();
+        // Load now_ before the other two. The reader may copy now_ to one of them and then change
+        // now_, so the opposite order could miss a slot that is in use.
+        return slot == newest_.load() || slot == now_.load() || slot == former_.load() ||
+               slot == notified_.load();
     }
 
-    std::array<Value, 4> values_;  ///< up to three slots are in use while show() fills another
+    static constexpr unsigned slots = 5;  ///< up to four are in use while show() fills another
+    std::array<Value, slots> values_;
     std::atomic<unsigned> newest_{0};
     std::atomic<unsigned> now_{0};       ///< the slot of now(); written by the component
     std::atomic<unsigned> notified_{0};  ///< the slot of last_notified(); written by the component
+    std::atomic<unsigned> former_{slots};  ///< the slot that follow() compares; `slots` if none
 };
 
 }  // namespace quorate::group

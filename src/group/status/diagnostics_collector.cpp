@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "consensus/machine_status.h"
-#include "group/budget/status.h"
 #include "group/status/status_publisher.h"
 
 namespace quorate::group {
@@ -208,8 +207,12 @@ void DiagnosticsCollector::publish_metrics() {
     const auto is_connected = [&](MemberId id) { return metrics.quorum && watch_.is_alive(id); };
     group_.machine ? describe_machines(*group_.machine, metrics.machines, is_connected)
                    : metrics.machines.clear();
-    group_.machine ? budget::describe_budgets(group_.machine->registry(), metrics.budgets)
-                   : metrics.budgets.clear();
+    if (group_.machine) {
+        budgets_.update(group_.machine->registry(), metrics.budgets);
+    } else {
+        budgets_ = {};
+        metrics.budgets.clear();
+    }
     if (context_.options.spec.durable) list_newcomers(metrics.newcomers);
     context_.measurements.set_drops(context_.drops, transport_.dropped());
     metrics.events_lost = context_.outbox.lost();

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "group/budget/status.h"
 #include "group/membership/quorum_watch.h"
 #include "group/status/election_recorder.h"
 #include "io/mailbox.h"
@@ -54,6 +55,7 @@ private:
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     ElectionRecorder elections_;
+    budget::BudgetFinder budgets_;
     /// The last log index after the previous Raft step. measure_proposals() resumes after it.
     raft::Index measured_until_ = 0;
     std::array<std::uint64_t, drop_causes> logged_drops_{};

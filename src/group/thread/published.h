@@ -25,6 +25,7 @@
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/metrics.h"
+#include "registry/path_index.h"
 #include "registry/tree.h"
 
 namespace quorate::group {
@@ -156,12 +157,7 @@ public:
         // Behind the showing: of a component that says something else meanwhile, this sees the new
         // paths, or the component finds the new tree when it has said them.
         watched_paths_.follow();
-        guarded_.follow();
-        for (const GuardedNode& each : guarded_.now()) {
-            const registry::Node* node = tree.find(each.path);
-            if (node == nullptr || node->created_at != each.created_at)
-                *each.removed = each.created_at;
-        }
+        check_guarded(former, tree);
         const std::vector<std::string>& paths = watched_paths_.now();
         return std::any_of(paths.begin(), paths.end(),
                            [&](const std::string& path) { return former.differs_at(path, tree); });
@@ -253,6 +249,22 @@ public:
     }
 
 private:
+    /// Reports the guarded nodes that `tree` lacks. Checks them all only if their list is new.
+    void check_guarded(const registry::Tree& former, const registry::Tree& tree) {
+        const auto check = [this, &tree](std::uint64_t position) {
+            const GuardedNode& each = guarded_.now()[static_cast<std::size_t>(position)];
+            const registry::Node* node = tree.find(each.path);
+            if (node == nullptr || node->created_at != each.created_at)
+                *each.removed = each.created_at;
+        };
+        if (!guarded_.follow()) return guarded_paths_.for_each_changed(former, tree, check);
+        guarded_paths_ = {};
+        for (std::size_t position = 0; position < guarded_.now().size(); ++position) {
+            guarded_paths_.add(guarded_.now()[position].path, position);
+            check(position);
+        }
+    }
+
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
     CallCounter* const calls_;
     MultiReaderValue<StatusSummary> summary_;
@@ -268,6 +280,7 @@ private:
     PublishedSession session_;
     SingleReaderValue<std::vector<std::string>> watched_paths_;
     SingleReaderValue<std::vector<GuardedNode>> guarded_;
+    registry::PathIndex guarded_paths_;  ///< positions in guarded_.now(); only the worker uses it
     std::atomic<std::int64_t> silent_since_{0};
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};

@@ -17,8 +17,10 @@ struct NodeOwner {
         node->want();
     }
     std::shared_ptr<PersistentNode> add(registry::Create how) {
-        return all.emplace_back(std::make_shared<PersistentNode>(
-            backend, all, std::move(how), [this](const PartDone& done) { told.push_back(done); }));
+        const std::uint64_t number = all.size();
+        return all[number] = std::make_shared<PersistentNode>(
+                   backend, all, number, std::move(how),
+                   [this](const PartDone& done) { told.push_back(done); });
     }
     void dispatch() {
         now += 1s;
