@@ -34,7 +34,7 @@ target_include_directories(quorate_group SYSTEM PRIVATE ${QUORATE_CPPZMQ_HEADERS
 # Lets a member serve ZooKeeper clients.
 quorate_module(serving FOLDER zookeeper/serving quorate_group quorate_zookeeper)
 target_link_libraries(quorate_serving PRIVATE CapnProto::kj)
-# The recipes depend only on the public headers.
+# The recipes depend on the public headers, apart from the exceptions in check_layers.py.
 quorate_module(recipes)
 target_link_libraries(quorate_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 quorate_module(http)

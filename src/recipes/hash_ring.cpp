@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "recipes/name_hash.h"
 #include "support/number.h"
 
 namespace quorate {
@@ -13,16 +14,10 @@ namespace {
 
 constexpr std::uint32_t most_weight = 100;
 
-// All members must compute the same owner on any machine and in any version, so hash_of() and
-// spread() must never change. hash_of() is FNV-1a. spread() is the splitmix64 finalizer, which
-// scatters similar inputs.
-std::uint64_t hash_of(std::string_view text) {
-    std::uint64_t hash = 0xCBF29CE484222325;
-    for (const char each : text) {
-        hash = (hash ^ static_cast<unsigned char>(each)) * 0x100000001B3;
-    }
-    return hash;
-}
+using recipes::hash_of;
+
+// All members must compute the same owner on any machine and in any version, so spread() must never
+// change. It is the splitmix64 finalizer, which scatters similar inputs.
 std::uint64_t spread(std::uint64_t number) {
     number = (number ^ (number >> 30)) * 0xBF58476D1CE4E5B9;
     number = (number ^ (number >> 27)) * 0x94D049BB133111EB;

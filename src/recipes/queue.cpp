@@ -1,11 +1,13 @@
 #include "quorate/recipes/queue.h"
 
+#include <chrono>
 #include <deque>
 #include <optional>
 #include <random>
 #include <utility>
 
 #include "recipes/until_known.h"
+#include "recipes/waiting_line.h"
 
 namespace quorate {
 
@@ -13,6 +15,8 @@ namespace {
 
 constexpr std::uint32_t usual_priority = 100;
 constexpr std::uint32_t last_priority = 999;
+/// How soon after a delivery a consumer must want its next item in order to keep a place in line.
+constexpr Duration quick_return = std::chrono::milliseconds(100);
 
 bool is_outcome_unknown(const RequestDone& done) {
     return done.error && done.error->code == ErrorCode::unknown_outcome;
@@ -109,21 +113,28 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     std::optional<ErrorCode> reason = {};
     View view = {};
     View session = {};
-    bool watches = false;
+    std::shared_ptr<recipes::WaitingLine> line = {};  ///< null until the first take() or hold()
     bool asks = false;  ///< true while a request to claim an item for waiting.front() is in flight
+    /// When the last delivery began. It is empty before the first.
+    std::optional<recipes::WaitingLine::Time> delivered_at = {};
+    bool is_away = false;       ///< true from the end of a delivery until the next item is wanted
+    bool is_quick = true;       ///< true if that last happened within quick_return
+    bool has_returned = false;  ///< true if take() or hold() was called since the last delivery
 
     void add(Taker taker) {
         waiting.push_back(std::move(taker));
+        has_returned = delivered_at.has_value();
         watch();
         recheck();
     }
     /// Starts checking for available items whenever the queue or this member's session changes.
     void watch() {
-        if (std::exchange(watches, true)) return;
-        report_permanent_error();
+        if (line) return;
         const auto recheck = [weak = weak_from_this()] {
             if (const auto state = weak.lock()) state->recheck();
         };
+        line = std::make_shared<recipes::WaitingLine>(registry, path, recheck);
+        if (!registry.find(path)) report_permanent_error();
         view = registry.watch_tree(path, [recheck](const Change&) { recheck(); });
         session = registry.watch_session([recheck](Session) { recheck(); });
     }
@@ -143,30 +154,56 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                                    });
     }
     void recheck() {
-        if (asks || waiting.empty()) return;
+        const recipes::WaitingLine::Time now = registry.host_clock().now();
+        if (!waiting.empty() && std::exchange(is_away, false))
+            is_quick = now - *delivered_at < quick_return;
+        if (asks) return;
+        if (waiting.empty()) return line->leave_at(delivered_at.value_or(now) + quick_return);
+        // A consumer whose claims are refused must not hold up the line.
+        const std::optional<std::size_t> place =
+            reason ? 0 : line->find_place(find_item(0).exists());
+        const Node item = place ? find_item(*place) : Node();
+        if (!item) return;
+        asks = true;
+        waiting.front().take ? take(item) : hold(item);
+    }
+    /// Returns the available item that has `place` others ahead of it, or an absent node.
+    Node find_item(std::size_t place) const {
         for (const Node& each : registry.find(path).children()) {
-            if (!each.children().empty()) continue;  // a consumer already holds this item
-            asks = true;
-            return waiting.front().take ? take(each) : hold(each);
+            const bool is_held = !each.children().empty();
+            if (!is_held && place-- == 0) return each;
         }
+        return {};
+    }
+    /// Commits a claim. A consumer that is likely to want another item at once enters the line
+    /// again in the same transaction, which saves a log entry.
+    void claim(Transaction parts, Completion done) {
+        line->add_to(parts, is_quick && (waiting.size() > 1 || has_returned));
+        recipes::retry_until_known(registry, std::move(parts), recipes::RetryLimit::lasting,
+                                   std::move(done));
+    }
+    template <class Item>
+    void deliver(const std::function<void(Item)>& handler, Item item) {
+        delivered_at = registry.host_clock().now();
+        has_returned = false;
+        handler(std::move(item));
+        is_away = true;
+        recheck();
     }
     /// Tries to claim an item by removing its node. Only one consumer's removal can succeed.
     void take(const Node& first) {
         const std::string node = path + "/" + std::string(first.name());
-        recipes::retry_until_known(registry, Transaction{}.remove(node),
-                                   recipes::RetryLimit::lasting,
-                                   [&where = registry, weak = weak_from_this(), node,
-                                    data = std::string(first.data())](const RequestDone& done) {
-                                       const auto state = weak.lock();
-                                       if (!state) {
-                                           if (done.ok()) put_back(where, node, data);
-                                           return;
-                                       }
-                                       const std::optional<Taker> taker = state->asked(done);
-                                       if (!taker) return;
-                                       taker->take(data);
-                                       state->recheck();
-                                   });
+        claim(Transaction{}.remove(node),
+              [&where = registry, weak = weak_from_this(), node,
+               data = std::string(first.data())](const RequestDone& done) {
+                  const auto state = weak.lock();
+                  if (!state) {
+                      if (done.ok()) put_back(where, node, data);
+                      return;
+                  }
+                  if (const std::optional<Taker> taker = state->asked(done))
+                      state->deliver(taker->take, data);
+              });
     }
     /// Recreates a removed item at its old position. Used if the Queue was destroyed before the
     /// item could be delivered.
@@ -181,34 +218,29 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         const std::string data(first.data());
         // The set() checks and increments the node's version, so only the first of several
         // concurrent consumers succeeds.
-        recipes::retry_until_known(
-            registry,
-            Transaction{}
-                .set(node, data, first.version())
-                .create(held_mark, "", {.ephemeral = true}),
-            recipes::RetryLimit::lasting,
-            [&where = registry, weak = weak_from_this(), node, held_mark,
-             data](const RequestDone& done) {
-                if (is_outcome_unknown(done)) give_back(where, held_mark);
-                const auto state = weak.lock();
-                if (state && done.ok() &&
-                    (where.session() != Session::connected || !where.find(held_mark))) {
-                    // The claim may have ended before its outcome was dispatched, and another
-                    // consumer may hold the item.
-                    give_back(where, held_mark);
-                    state->asks = false;
-                    return state->recheck();
-                }
-                const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
-                if (done.error) return;
-                // If the Queue was destroyed, there is no taker, and ~Held() releases the item for
-                // other consumers.
-                Held held(
-                    std::unique_ptr<Held::Work>(new Held::Work{where, node, held_mark, data}));
-                if (!taker) return;
-                taker->hold(std::move(held));
-                state->recheck();
-            });
+        claim(Transaction{}
+                  .set(node, data, first.version())
+                  .create(held_mark, "", {.ephemeral = true}),
+              [&where = registry, weak = weak_from_this(), node, held_mark,
+               data](const RequestDone& done) {
+                  if (is_outcome_unknown(done)) give_back(where, held_mark);
+                  const auto state = weak.lock();
+                  if (state && done.ok() &&
+                      (where.session() != Session::connected || !where.find(held_mark))) {
+                      // The claim may have ended before its outcome was dispatched, and another
+                      // consumer may hold the item.
+                      give_back(where, held_mark);
+                      state->asks = false;
+                      return state->recheck();
+                  }
+                  const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
+                  if (done.error) return;
+                  // If the Queue was destroyed, there is no taker, and ~Held() releases the item
+                  // for other consumers.
+                  Held held(
+                      std::unique_ptr<Held::Work>(new Held::Work{where, node, held_mark, data}));
+                  if (taker) state->deliver(taker->hold, std::move(held));
+              });
     }
     /// Handles the outcome of a claim. Returns the taker that receives the item, or nullopt if the
     /// claim failed.
@@ -222,9 +254,9 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         }
         // If another consumer won or the outcome is unknown, scan the queue again.
         const ErrorCode code = done.error->code;
-        const bool open = recipes::lost_race(done) || code == ErrorCode::not_empty ||
-                          code == ErrorCode::unknown_outcome;
-        if (open) {
+        const bool has_lost = recipes::lost_race(done) || code == ErrorCode::not_empty;
+        if (has_lost) line->note_conflict();
+        if (has_lost || code == ErrorCode::unknown_outcome) {
             recheck();
         } else if (code != ErrorCode::left && code != ErrorCode::lost) {
             refuse(*done.error);
@@ -234,6 +266,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     /// Reports `why` to `refused`, unless it repeats the error code stored in `reason`. A refused
     /// claim is retried when the queue or the session changes.
     void refuse(const Error& why) {
+        line->drop_ticket();
         if (std::exchange(reason, why.code) == why.code) return;
         if (const auto handler = refused) handler(why);
     }

@@ -43,9 +43,11 @@ ALLOWED = {
     # Copies a tree of nodes from one ZooKeeper ensemble to another, as a client of both.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
-# The (file, header) pairs that ALLOWED does not cover. The public API can read a property only by copying the roster.
+# The (file, header) pairs that ALLOWED does not cover. The public API can read a property only by copying the roster,
+# and has no timer.
 ALLOWED_INCLUDES = {("recipes/adverts.cpp", "group/component/group_lookups.h"),
-                    ("c/queries.cpp", "group/component/group_lookups.h")}
+                    ("c/queries.cpp", "group/component/group_lookups.h"),
+                    ("recipes/waiting_line.h", "group/component/registry_timer.h")}
 # The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
 ROOMS = [{"core", "lock_free", "memory", "budget"}, {"lease"}, {"reconfiguration"},
          {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
