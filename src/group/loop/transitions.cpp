@@ -214,6 +214,7 @@ void Transitions::give_up(const std::string& why) {
     parts_.hold_off.back(previous, parts_.promised_until());
     withdraw_leases();
     parts_.sizes.keep_largest_size();
+    parts_.messages.stop_awaiting_filters();
     // Send Farewell, so that peers need not wait for the old id to time out. Send none while the
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
@@ -319,6 +320,7 @@ void Transitions::finish() {
     if (context_.life.has_stopped()) return;
     withdraw_leases();
     parts_.mirrors.stop();
+    parts_.messages.stop_awaiting_filters();
     send_farewell();
     if (inside_) parts_.watch.report_leader_lost();
     stop_actions();

@@ -7,21 +7,25 @@
 namespace quorate::group {
 
 void FilterGrants::grant(MemberId to, std::uint32_t query) {
-    // The roster bounds the number of grants. A publisher without a response sends everything.
-    if (!group_.has(to)) return;
+    // The publisher's messages may be waiting for the response, so respond even if its Join has not
+    // been applied here yet. A publisher without a response sends everything.
+    const bool has_capacity =
+        context_.life.is_joined() && grants_.size() < consensus::StateMachine::max_roster;
+    if (!group_.has(to) && !has_capacity) return;
     wire::TopicFilter filter{wire::TopicFilter::Step::grant, query};
     for (const std::string& prefix : context_.options.retained->topics)
         filter.hashes.push_back(hash_of_prefix(prefix));
-    grants_[to] = context_.now() + topic_filter_lease;
+    if (!sender_.send_to(to, std::move(filter))) return;
+    // A grant is a promise, so it is timed by the clock that no time daemon slews.
+    grants_[to] = context_.time.raw + topic_filter_lease;
     peers_.sent_to(to, context_.now());  // A large group would close the link between renewals.
-    sender_.send_to(to, std::move(filter));
 }
 
 void FilterGrants::revoke() {
     // A late confirmation for an earlier run has a lower number than any of this run.
     const std::uint64_t number = context_.numbers_before_run() + ++changes_;
     for (const auto& [holder, expires_at] : grants_) {
-        if (context_.now() < expires_at && !peers_.is_dead(holder))
+        if (context_.time.raw < expires_at && !peers_.is_dead(holder))
             send(revocations_.emplace_back(Revocation{holder, number, expires_at}));
     }
     grants_.clear();
@@ -46,13 +50,13 @@ void FilterGrants::confirmed(MemberId from, std::uint64_t number) {
 }
 
 void FilterGrants::on_heartbeat() {
-    const Nanos now = context_.now();
-    std::erase_if(grants_, [now](const auto& each) { return each.second <= now; });
+    const Nanos raw = context_.time.raw;
+    std::erase_if(grants_, [raw](const auto& each) { return each.second <= raw; });
     std::erase_if(revocations_, [&](const Revocation& each) {
-        return each.expires_at <= now || peers_.is_dead(each.holder);
+        return each.expires_at <= raw || peers_.is_dead(each.holder);
     });
     for (Revocation& each : revocations_) {
-        if (each.sent_at + context_.timing().election_min <= now) send(each);
+        if (each.sent_at + context_.timing().election_min <= context_.now()) send(each);
     }
     complete_requests();
 }

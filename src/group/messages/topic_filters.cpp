@@ -62,7 +62,9 @@ bool TopicFilters::prepare(MemberId to, const wire::AppMessageList& messages) {
         filter.asked_at + topic_filter_lease / 2 <= elapsed)
         ask(to, filter);
     if (elapsed < filter.valid_until) return unwanted_bytes > 0;
-    if (unwanted_bytes < bytes_worth_a_query || context_.now() >= filter.awaited_until)
+    // The Leave entry counts only the messages that were sent, so a leaving member holds none.
+    if (unwanted_bytes < bytes_worth_a_query || context_.now() >= filter.awaited_until ||
+        context_.life.is_leaving())
         return false;
     held_[to].until = filter.awaited_until;
     return true;

@@ -59,6 +59,36 @@ TEST(PubSub, FindsAPrefixThatSortsBeforeOtherSubscriptions) {
     for (const char* topic : {"", "b", "bc"}) EXPECT_EQ(here.hear(about(topic)), Reader::Topics{});
 }
 
+TEST(PubSub, WaitsForAGrantToExpireOnTheRawClock) {
+    Reader here;
+    here.meet(2);
+    here.grants.grant(member(2), 1);
+    here.news.subscribe({1, "a", true});
+    here.context.time.monotonic += topic_filter_lease;  // as if a time daemon had slewed it
+    here.grants.on_heartbeat();
+    EXPECT_TRUE(here.told<RequestDone>().empty());
+    here.context.time.raw += topic_filter_lease;
+    here.grants.on_heartbeat();
+    EXPECT_EQ(here.told<RequestDone>().size(), 1U);
+}
+
+TEST(PubSub, GrantsTheFilterToAPublisherThatIsNotInTheRosterYet) {
+    Reader here;
+    here.meet(4);
+    here.grants.grant(member(4), 1);
+    EXPECT_EQ(here.sent<wire::TopicFilter>().size(), 1U);
+}
+
+TEST(PubSub, HoldsNoMessageForAFilterWhileTheMemberLeaves) {
+    for (const bool is_leaving : {false, true}) {
+        Reader here;
+        if (is_leaving) here.context.life.apply(LifeEvent::leave);
+        here.messages.send({}, Address::news, 0, Payload(std::string(2000, 'a') + '\0'));
+        here.messages.flush();
+        EXPECT_EQ(here.messages.sent_to(member(2)).count, is_leaving ? 1U : 0U);
+    }
+}
+
 TEST(PubSub, CountsAMessageWithoutATopicAsGarbage) {
     Reader here;
     EXPECT_FALSE(here.subscribe(""));
