@@ -55,6 +55,13 @@ public:
         };
     }
     void speed_up() { links_.reset(); }
+    void close_followers_first_mirror() {
+        Channels& open = channels_[follower_];
+        open.erase(open.begin());
+        Process& follower = *world_.process(follower_);
+        follower.mailbox.replication().publish_mirrors(open);
+        world_.wake_worker(follower);
+    }
 
     Outcome run_load(Nanos time) {
         outcome_ = {};
@@ -214,6 +221,13 @@ TEST(MirrorOnAGoodLink, NeedsOnlyATrialPieceOnALan) {
     // Ten blocks go to two followers, in two pieces each.
     EXPECT_LE(count_block_pieces(plant, 200ms), 10U * 2 * 2);
     EXPECT_LT(plant.run_load(200ms).oldest_block / 1ms, 30);
+}
+
+TEST(MirrorOnAGoodLink, StaysFreshWhenTheReceiverClosesAnotherMirror) {
+    MirroredGroup plant(mirror_profile(0), 1, {64 << 10, 64 << 10});
+    plant.run_load(200ms);
+    plant.close_followers_first_mirror();
+    EXPECT_LT(plant.run_load(1s).oldest_block / 1ms, 100);
 }
 
 TEST(MirrorOnAGoodLink, SendsWholeBlocksAfterAPauseOnALongerPath) {

@@ -289,7 +289,15 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
 
 void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     OpenMirror* const mirror = find(block.name);
-    if (mirror == nullptr || !group_.has(from)) return;
+    if (!group_.has(from)) return;
+    if (mirror == nullptr) {
+        // The pieces of a closed mirror would fill the window that the open ones share with it. So
+        // acknowledge them, with a capacity of 0, which stops the sender from sending more data.
+        if (block.piece == 0) return;
+        sender_.send_to(from, wire::MirrorRequest{
+                                  block.name, {}, 0, context_.time.elapsed, 0, true, block.piece});
+        return;
+    }
     if (block.query_term != 0) {
         if (block.query_term != token_.term) return;
         compare_version(*mirror, from, block.version);
