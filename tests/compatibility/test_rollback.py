@@ -92,6 +92,39 @@ def test_two_controllers_return_to_the_previous_release(tmp_path, options, end, 
         until(lambda: all(machine.ask("level") == 7 for machine in site.machines))
 
 
+def exchange_messages_and_blocks(site, stage):
+    """Lets each member in turn lead, and publish long messages and 64 KiB blocks, which all members must receive."""
+    for machine in site.machines:
+        assert machine.ask(f"subscribe {stage}/")
+        machine.ask("mirror none")
+    published = []
+    for sender in site.machines:
+        until(lambda: [each for each in site.machines if each.ask(f"appoint {sender.name}")] == [sender])
+        for number in range(3):
+            topic = f"{stage}/{sender.name}/{number}"
+            assert sender.ask("publish unwanted") and sender.ask(f"publish {topic}")
+            published.append(topic)
+            until(lambda: sender.ask(f"mirror {topic}"))
+            for machine in site.machines:
+                until(lambda: machine.ask(f"mirror {topic}"))
+                until(lambda: machine.ask("news")[-len(published):] == published)
+
+
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_long_messages_and_mirror_blocks_pass_between_the_releases(tmp_path, end):
+    with Site(tmp_path, 3) as site:
+        for machine, package in zip(site.machines, (PREVIOUS, CURRENT, CURRENT)):
+            machine.boot(package)
+        site.check()
+        exchange_messages_and_blocks(site, "mixed")
+        # The last member keeps running, so it must notice that its peers have changed their releases.
+        for machine, package in zip(site.machines, (CURRENT, PREVIOUS)):
+            getattr(machine, end)()
+            machine.boot(package)
+            site.check()
+        exchange_messages_and_blocks(site, "swapped")
+
+
 def test_an_ensemble_keeps_its_timing_through_updates_and_rollbacks():
     subprocess.run([sys.executable, ROOT / "tests/zookeeper/ensemble_timing.py", BUILD / "bin/quorate"], check=True,
                    env={**os.environ, "QUORATE": str(ROOT / "build/release/bin/quorate")})

@@ -3,6 +3,7 @@
 Its argument is a JSON object of options. It replies to each line of its input with one line."""
 
 import json
+import random
 import select
 import sys
 
@@ -73,6 +74,49 @@ def want(amount):
     return budgets[0].held()
 
 
+def content(topic, size):
+    """Returns bytes that differ by topic and by offset."""
+    return random.Random(topic).randbytes(size)
+
+
+def subscribe(prefix):
+    group.wait(group.subscribe(prefix))
+    return True
+
+
+def publish(topic):
+    group.wait(group.publish(topic, content(topic, 50_000)))
+    return True
+
+
+news = []
+
+
+def on_news(event):
+    topic = event.topic.decode()
+    news.append(topic if event.data == content(topic, 50_000) else "damaged")
+
+
+mirrors = []
+
+
+def mirror(name):
+    """Publishes the block `name` if this member holds the lease, and returns whether the mirror has that block. The
+    first call opens the mirror."""
+    block = content(name, 64 << 10)
+    if not mirrors:
+        mirrors.append(quorate.Mirror(group, "block", len(block)))
+    return mirrors[0].publish(block) or mirrors[0].read() == block
+
+
+def appoint(name):
+    """Transfers leadership to the member `name` if this member leads. Returns whether this member then leads."""
+    (successor,) = (member.id for member in group.members() if member.name == name)
+    if group.am_leader() and successor != group.id():
+        group.wait(group.transfer_leadership(successor))
+    return group.am_leader()
+
+
 def on_refused(event):
     print("refused", event.reason, flush=True)
 
@@ -82,6 +126,7 @@ group = coordinator.join_group(
     "plant", options["instance"], **options["group"], durable=True, timing=quorate.Timing(0.05, 0.5, 1.0, 5.0),
     security=quorate.Security(quorate.load_secret_key(options["key"]), options["authorized_keys"]))
 group.on_refused(on_refused)
+group.on_news(on_news)
 machine = Items()
 replica = quorate.Replicated(group, "items", machine, **options["replicated"])
 replica.on_error(lambda error: print("replica error:", error, flush=True))
@@ -94,7 +139,8 @@ while True:
         break
     try:
         reply = {"add": add, "state": state, "confirm": confirm, "ready": ready, "level": level,
-                 "want": want}[request](*arguments)
+                 "want": want, "subscribe": subscribe, "publish": publish, "news": news.copy, "mirror": mirror,
+                 "appoint": appoint}[request](*arguments)
     except quorate.Error as error:
         print(request, "failed:", error, flush=True)
         reply = False
