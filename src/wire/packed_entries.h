@@ -14,7 +14,7 @@ namespace quorate::wire {
 /// Like `body.initAppend()`, but adds the pointer to PackedEntries.
 schema::wire::Append::Builder init_packed_append(schema::wire::Frame::Body::Builder body);
 /// Writes the entries of `append` to the result of init_packed_append(). If is_worth_packing(),
-/// they take less space than codec::write_entry() would need.
+/// they fit into the sum of their codec::words_of(), which is the space that the encoder reserves.
 void write_packed_entries(schema::wire::Append::Builder to, const raft::Append& append);
 
 }  // namespace quorate::wire
