@@ -76,6 +76,42 @@ def test_a_budget_works_under_a_leader_of_the_previous_release_and_permits_a_rol
         boot_in_turn(site, PREVIOUS, end)
 
 
+def hold_vote(voters, topic, kind="consensus"):
+    """Checks that all `voters` get the same result. The leader sends the deciding ballots in one Append."""
+    assert voters[0].ask(f"vote {topic} {kind}")
+    first, *others = [until(lambda: each.ask(f"result {topic}")) for each in voters]
+    assert first["passed"] and all(each == first for each in others)
+    assert kind != "consensus" or first["yes_votes"] == len(voters)
+
+
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_votes_pass_while_only_some_members_read_packed_ballots(tmp_path, end):
+    with Site(tmp_path, 5) as site:
+        for machine in site.machines:
+            machine.boot()
+        site.check()
+        hold_vote(site.machines, "first")
+        leader = until(lambda: next((each for each in site.machines if each.ask("state")["leads"]), None))
+        # The leader goes last, so that each release leads followers of both releases.
+        for step, package in (("rollback", PREVIOUS), ("update", CURRENT)):
+            for machine in sorted(site.machines, key=lambda each: each is leader):
+                getattr(machine, end)()
+                if machine is not leader:
+                    # The follower misses these ballots, and its other release must catch up on them.
+                    running = [each for each in site.machines if each is not machine]
+                    hold_vote(running, f"{step}-without-{machine.name}", "majority")
+                machine.boot(package)
+                site.check()
+                hold_vote(site.machines, f"{step}-with-{machine.name}")
+            leader = until(lambda: next((each for each in site.machines if each.ask("state")["leads"]), None))
+
+        site.cut_power()  # The previous release must read the logs with the unpacked ballots.
+        for machine in site.machines:
+            machine.boot(PREVIOUS)
+        site.check()
+        hold_vote(site.machines, "last")
+
+
 @pytest.mark.parametrize("options", [[{"pair": True}] * 2, [{}, {}, TIE_BREAKER]], ids=["pair", "tie_breaker"])
 @pytest.mark.parametrize("end", ["stop", "kill"])
 @pytest.mark.parametrize("founder", [PREVIOUS, CURRENT], ids=["updated", "founded_by_this_release"])

@@ -59,6 +59,18 @@ def ready(answer):
     return True
 
 
+results = {}
+
+
+def vote(topic, kind):
+    group.wait(group.request_vote(topic, kind=getattr(quorate.Voting, kind), timeout=20))
+    return True
+
+
+def on_vote_result(result):
+    results[result.topic.decode()] = {"passed": result.outcome == quorate.Outcome.yes, "yes_votes": result.yes_votes}
+
+
 def level():
     return group.status().protocol_level
 
@@ -127,6 +139,8 @@ group = coordinator.join_group(
     security=quorate.Security(quorate.load_secret_key(options["key"]), options["authorized_keys"]))
 group.on_refused(on_refused)
 group.on_news(on_news)
+group.on_vote_request(lambda poll: group.send_vote(poll.poll, True, lambda done: None))  # It may be too late.
+group.on_vote_result(on_vote_result)
 machine = Items()
 replica = quorate.Replicated(group, "items", machine, **options["replicated"])
 replica.on_error(lambda error: print("replica error:", error, flush=True))
@@ -140,7 +154,7 @@ while True:
     try:
         reply = {"add": add, "state": state, "confirm": confirm, "ready": ready, "level": level,
                  "want": want, "subscribe": subscribe, "publish": publish, "news": news.copy, "mirror": mirror,
-                 "appoint": appoint}[request](*arguments)
+                 "appoint": appoint, "vote": vote, "result": results.get}[request](*arguments)
     except quorate.Error as error:
         print(request, "failed:", error, flush=True)
         reply = False
