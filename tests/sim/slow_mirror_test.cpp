@@ -239,6 +239,15 @@ TEST(MirrorOnAGoodLink, SendsWholeBlocksAfterAPauseOnALongerPath) {
     EXPECT_EQ(count_block_pieces(plant, 200ms), 0U);
 }
 
+TEST(MirrorOnAGoodLink, DeliversTheLastBlockOfALeaderThatLeaves) {
+    MirroredGroup plant(mirror_profile(0), 1, {300 << 10, 300 << 10, 300 << 10});
+    World& world = plant.world();
+    plant.publish();
+    world.submit(*world.process(world.leader().value()), io::LeaveGroup{});
+    world.run_for(2s);
+    EXPECT_TRUE(plant.has_last_blocks());
+}
+
 TEST(MirrorOnAGoodLink, SendsWholeBlocksDespiteJitter) {
     Profile profile = mirror_profile(0);
     profile.spec.timing = Timing::wan();

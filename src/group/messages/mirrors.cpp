@@ -111,9 +111,12 @@ void Mirrors::on_turn() {
         update_current(mirror);
         subscribe(mirror);
         const base::BlockVersion own = mirror.channel->own.load().version;
-        if (std::exchange(mirror.published, own) == own) continue;
+        const bool is_new = std::exchange(mirror.published, own) != own;
+        if (!is_new && !context_.life.is_leaving()) continue;
         std::optional<Block> copy;
-        for (auto& [id, subscriber] : mirror.subscribers) offer(mirror, id, subscriber, copy);
+        for (auto& [id, subscriber] : mirror.subscribers) {
+            if (is_new || subscriber.awaits_window) offer(mirror, id, subscriber, copy);
+        }
     }
     std::atomic<std::uint64_t>& confirmed = mailbox_.lease_signals().mirrors_confirmed;
     if (confirmed < mirrors_.back().id && required_state().awaited == nullptr)

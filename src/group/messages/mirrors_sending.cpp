@@ -104,10 +104,11 @@ void Mirrors::probe(const OpenMirror& mirror, MemberId to, MirrorWindow& window)
 }
 
 /// Returns the window that paces a block of `block_bytes` to `subscriber`, or null if none does.
+/// A leaving member has no time for further round trips, and its successor needs the last block.
 MirrorWindow* Mirrors::window_for(MemberId to, const Subscriber& subscriber,
                                   std::uint64_t block_bytes) {
     const bool is_paced = subscriber.takes_pieces && block_bytes > largest_unpaced_block &&
-                          block_bytes <= subscriber.capacity;
+                          block_bytes <= subscriber.capacity && !context_.life.is_leaving();
     return is_paced ? &windows_[to] : nullptr;
 }
 
@@ -159,20 +160,20 @@ bool Mirrors::send_piece(const OpenMirror& mirror, MemberId to, Subscriber& subs
     wire::MirrorBlock frame{base::RecyclingString(mirror.channel->name), header.version,
                             header.published + subscriber.clock_offset,
                             static_cast<std::uint32_t>(header.size), Payload()};
+    frame.offset = static_cast<std::uint32_t>(subscriber.offset);
     std::size_t bytes = data.size() - subscriber.offset;
     if (MirrorWindow* const window = window_for(to, subscriber, header.size)) {
         if (window->is_unused()) probe(mirror, to, *window);
         bytes = window->next_piece(context_.now(), bytes);
         subscriber.awaits_window = bytes == 0;
         if (bytes == 0) return false;
-        frame.offset = static_cast<std::uint32_t>(subscriber.offset);
         frame.piece = window->add(context_.now(), bytes);
     }
     if (header.size <= subscriber.capacity)
         frame.data = Payload(data.view().substr(subscriber.offset, bytes), data.owner());
     if (!sender_.send_to(to, std::move(frame))) {
-        subscriber.outgoing
-            .reset();  // A newer block will probably exist when the link has drained.
+        // A newer block will probably exist when the link has drained.
+        subscriber.outgoing.reset();
         return false;
     }
     subscriber.offset += bytes;
