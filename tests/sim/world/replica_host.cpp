@@ -286,7 +286,7 @@ void ReplicaHost::propose(MachineRecord& machine) {
                         .timeout = random_.between(10ms, 3s),
                         .min_yes = random_.one_in(3) ? 1U : 0U,
                         .machine = machine.name},
-          {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
+          {&machine, open_.at(machine.name), command, process_.loop->id(), {}, 0, evictions});
 }
 
 void ReplicaHost::submit_once(MachineRecord& machine) {
@@ -417,10 +417,11 @@ void ReplicaHost::check_outcome(const RequestDone& tagged, const Pending& reques
     }
     const bool has_expired =
         machine.history.age_of(in, done.index) > Nanos(group::RecentReplies::max_age_ns);
-    const bool is_explained =
-        done.error->code == ErrorCode::machine_failed
-            ? machine.threw_for.contains(request.command)
-            : done.error->code == ErrorCode::reply_lost && (has_expired || local.replica->fault());
+    const bool is_orphaned = request.command.starts_with('P') && evictions > request.evictions;
+    const bool is_explained = done.error->code == ErrorCode::machine_failed
+                                  ? machine.threw_for.contains(request.command)
+                                  : done.error->code == ErrorCode::reply_lost &&
+                                        (has_expired || is_orphaned || local.replica->fault());
     if (!is_explained) {
         broken("a submitter gets the agreed reply", local.who + ": " + done.error->message);
     }

@@ -87,6 +87,7 @@ public:
     bool injects_shared_faults = false;
     /// If true, a retry is likely to reach the log while the first attempt is still uncommitted.
     bool retries_promptly = false;
+    std::size_t evictions = 0;        ///< the number of Evicted events of this process
     std::size_t succeeded = 0;        ///< the number of requests that succeeded
     std::optional<Error> last_error;  ///< the error of the last request that failed
 
@@ -100,6 +101,7 @@ private:
         IncarnationId incarnation;
         /// For a sync, the number of commands acknowledged before it.
         std::size_t acknowledged = 0;
+        std::size_t evictions = 0;  ///< For a proposal, the host's count when it was made.
     };
     void issue(io::Command command, Pending request);
     void run_later(std::function<void()> task);

@@ -114,9 +114,11 @@ void Replication::check_lease(const Process& process) {
 
 bool Replication::take(Process& process, const Event& event) {
     watch_proposals(process, event);
+    const auto host = hosts_.find(process.life);
+    if (host == hosts_.end()) return false;
+    if (std::holds_alternative<Evicted>(event)) ++host->second->evictions;
     const auto* done = std::get_if<RequestDone>(&event);
-    const auto host = done != nullptr ? hosts_.find(process.life) : hosts_.end();
-    return host != hosts_.end() && host->second->take(*done);
+    return done != nullptr && host->second->take(*done);
 }
 
 void Replication::watch_proposals(const Process& process, const Event& event) {
