@@ -23,7 +23,9 @@ public:
     /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
         unsigned free = 0;
-        while (is_in_use(free)) ++free;
+        // The reader may move from a slot that was checked to one that was not, so that each slot
+        // appears to be in use. The search then begins again.
+        while (is_in_use(free)) free = (free + 1) % slots;
         values_[free] = value;
         newest_.store(free);
     }
