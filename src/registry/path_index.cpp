@@ -1,5 +1,8 @@
 #include "registry/path_index.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "registry/differences.h"
 
 namespace quorate::registry {
@@ -9,9 +12,10 @@ namespace {
 /// Up to this many children are looked up one by one, which needs no memory.
 constexpr std::size_t few_indexed_children = 8;
 
-/// Returns whether a node can exist at `path`. This also bounds the depth of the trie.
+/// Returns whether a node can exist at `path`. This also bounds the depth of the trie. The length
+/// is not checked, because the paths of a ZooKeeper ensemble may exceed max_path_bytes.
 bool is_indexable(std::string_view path) {
-    return path.starts_with('/') && !find_excess_in_path(path) &&
+    return path.starts_with('/') && std::cmp_less_equal(std::ranges::count(path, '/'), max_depth) &&
            (path == "/" || !path.ends_with('/'));
 }
 

@@ -85,5 +85,18 @@ TEST_F(RandomlyChangedTree, ForEachDifferenceVisitsEachChangedNodeOrStopsAtItsLi
     }
 }
 
+TEST(PathIndex, VisitsAPathThatOnlyAnEnsembleAccepts) {
+    const std::string name(max_path_bytes, 'n');
+    Tree after;
+    after.change("/", [&](Node& root) {
+        root.children = root.children.with(make_text(name), Shared<Node>::make());
+    });
+    PathIndex index;
+    index.add("/" + name, 7);
+    std::vector<PathIndex::Key> visited;
+    index.for_each_changed(Tree(), after, [&](auto key) { visited.push_back(key); });
+    EXPECT_EQ(visited, std::vector<PathIndex::Key>{7});
+}
+
 }  // namespace
 }  // namespace quorate::registry
