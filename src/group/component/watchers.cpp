@@ -46,6 +46,11 @@ bool Watchers::empty() {
         unwatch(all_.begin()->first);
         all_.erase(all_.begin());
     }
+    if (all_.empty()) {
+        // The caller begins no round, which would otherwise free the queue's destroyed watchers.
+        due_.clear();
+        next_ = 0;
+    }
     return all_.empty();
 }
 

@@ -261,5 +261,13 @@ TEST(ManyListeners, TheListOfBudgetsFollowsTheirHoldersBesideFewOrManyLocks) {
     }
 }
 
+TEST(ManyListeners, WatchersThatEndBeforeTheirFirstRunLeaveNothingQueued) {
+    Watchers watchers;
+    watchers.schedule(std::make_shared<Watcher>());
+    ASSERT_TRUE(watchers.has_due());
+    EXPECT_TRUE(watchers.empty());
+    EXPECT_FALSE(watchers.has_due());
+}
+
 }  // namespace
 }  // namespace quorate::group
