@@ -82,11 +82,8 @@ void Expiry::update_timer(std::string_view path, const registry::Node* node, Nan
 Nanos Expiry::timeout_of(const registry::Node& node) const {
     if (!node.children.empty()) return base::never;
     const MemberOptions& options = context_.options.member;
-    if (node.lifetime == registry::Lifetime::container) {
-        const bool expires =
-            node.children_ever > 0 && options.container_grace <= longest_node_timeout;
-        return expires ? options.container_grace : base::never;
-    }
+    if (node.lifetime == registry::Lifetime::container)
+        return node.children_ever > 0 ? options.container_grace : base::never;
     if (node.lifetime != registry::Lifetime::expiring ||
         std::cmp_greater(node.expires_after_ms, longest_node_timeout.count()))
         return base::never;
