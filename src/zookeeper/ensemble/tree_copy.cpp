@@ -140,7 +140,11 @@ void TreeCopy::take_stat(const std::string& path, const Answer& answer) {
 }
 
 void TreeCopy::take_children(const std::string& path, const Answer& answer) {
-    std::vector<std::string> names = answer.names;
+    // ZooKeeper allows deeper znodes than a Tree can hold.
+    const bool is_deepest =
+        std::cmp_greater_equal(std::ranges::count(path, '/'), registry::max_depth);
+    std::vector<std::string> names;
+    if (!is_deepest) names = answer.names;
     std::sort(names.begin(), names.end());
     const registry::Children& former = tree_.find(path)->children;
     std::vector<registry::Child> all;

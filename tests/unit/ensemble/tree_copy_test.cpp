@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "registry/path.h"
 #include "registry/registry.h"
 
 namespace quorate::ensemble {
@@ -121,6 +122,16 @@ TEST(TreeCopy, matches_the_ensemble_once_all_reads_complete) {
     ensemble.change({Create{.path = "/a/b", .data = Payload("another")}});
     ensemble.deliver_all();
     expect_same(copy.tree().root(), ensemble.tree().root());
+}
+
+TEST(TreeCopy, OmitsZnodesBelowTheMaximumDepth) {
+    TreeCopy copy("");
+    copy.begin();
+    std::string path;
+    for (std::size_t depth = 0; depth <= registry::max_depth; ++depth, path += "/a")
+        copy.take({What::children, path.empty() ? "/" : path}, {.names = {"a"}});
+    EXPECT_EQ(copy.tree().find(path), nullptr);
+    EXPECT_NE(copy.tree().find(registry::parent_of(path)), nullptr);
 }
 
 TEST(TreeCopy, converges_if_the_tree_changes_during_reads) {
