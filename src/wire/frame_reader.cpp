@@ -149,8 +149,13 @@ base::Nanos FrameReader::clock_reading(std::int64_t ns) {
 }
 
 MirrorRequest FrameReader::mirror_request(capn::MirrorRequest::Reader source) {
-    return {mirror_name(source.getName()), block_version(source.getNewest()), source.getCapacity(),
-            clock_reading(source.getSentNs()), source.getQueryTerm(), source.getTakesPieces(), source.getPiece()};
+    return {mirror_name(source.getName()),
+            block_version(source.getNewest()),
+            source.getCapacity(),
+            clock_reading(source.getSentNs()),
+            source.getQueryTerm(),
+            source.getTakesPieces(),
+            source.getPiece()};
 }
 
 MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
@@ -160,7 +165,9 @@ MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
                      source.getSize(),
                      payload(source.getData()),
                      source.getQueryTerm(),
-                     source.getIsNewest(), source.getOffset(), source.getPiece()};
+                     source.getIsNewest(),
+                     source.getOffset(),
+                     source.getPiece()};
     require(read.offset <= read.size && read.data.size() <= read.size - read.offset,
             "the data exceeds the size of its mirror block");
     return read;
