@@ -187,7 +187,9 @@ TEST_F(Access, ADatagramThatIsNoBeaconIsNotHeard) {
     EXPECT_TRUE(network.sent.empty());
     EXPECT_TRUE(network.knocks.empty());
     GroupStatus after = alone.status();
+    // These two follow the passage of time, whatever arrives.
     after.loop_lateness = before.loop_lateness;
+    after.clock_offset_error = before.clock_offset_error;
     EXPECT_EQ(after, before);
 }
 
