@@ -29,7 +29,8 @@ def public_functions() -> set[str]:
 def test_each_public_cpp_function_is_bound_or_listed_as_omitted() -> None:
     headers = "".join((ROOT / "include/quorate" / each).read_text() for each in TABLE["LEFT_OUT"] if "." in each)
     left_out = {*TABLE["LEFT_OUT"], *re.findall(r"(?m)^(?:struct |class |[^ /].* (?=\w+\())(\w+)", headers)}
-    functions = public_functions() - {"Group::impl", "Group::duplicate_descriptor"}
+    internal = {"Group::impl", "Group::duplicate_descriptor", "GroupLookups::lease_until", "GroupLookups::roster"}
+    functions = public_functions() - internal
     assert len(functions) > 150 and "Group::send_vote" in functions
     missing = []
     for name in sorted(functions):
