@@ -13,6 +13,8 @@
 #include <csignal>
 #include <cstdlib>
 #include <iomanip>
+#include <iterator>
+#include <optional>
 #include <sstream>
 #include <vector>
 
@@ -52,16 +54,20 @@ std::string program_of(const std::string& command) {
     return {};
 }
 
-/// Returns the value of the variable if `command` consists of $NAME or ${NAME}, and otherwise
-/// `command`. An unset variable is an empty command, which the shell reports as a success.
-std::string expand_sole_variable(const std::string& command) {
-    std::istringstream words(command);
-    std::string word;
-    if (!(words >> word) || !(words >> std::ws).eof() || !word.starts_with('$')) return command;
+std::vector<std::string> split_at_whitespace(const std::string& command) {
+    std::istringstream stream(command);
+    return {std::istream_iterator<std::string>(stream), std::istream_iterator<std::string>()};
+}
+
+/// Returns the variable's value if `word` is $NAME or ${NAME}, and otherwise nullopt. The value of
+/// an unset variable is empty. That includes $QUORATE_PEER and the other variables that run_fence()
+/// sets: they hold names and addresses, which must not run as commands.
+std::optional<std::string> expand_variable(const std::string& word) {
+    if (!word.starts_with('$')) return std::nullopt;
     const bool has_braces = word.starts_with("${") && word.ends_with('}');
     const std::string name = has_braces ? word.substr(2, word.size() - 3) : word.substr(1);
     if (!std::ranges::all_of(name, [](unsigned char c) { return c == '_' || std::isalnum(c); }))
-        return command;
+        return std::nullopt;
     const char* const value = std::getenv(name.c_str());
     return value != nullptr ? value : "";
 }
@@ -80,19 +86,19 @@ void end_descendants(const Descendants& descendants, GuardChannel& line) {
 
 }  // namespace
 
-bool is_no_fence(const std::string& stated) {
-    const std::string command = expand_sole_variable(stated);
-    std::istringstream words(command);
-    std::string word;
-    if (!(words >> word)) return true;
-    words >> std::ws;
-    if (word.starts_with('#') && command.find('\n') == std::string::npos) return true;
-    if (command[command.find_last_not_of(" \t\n")] == '&') return true;
+bool is_no_fence(std::string command) {
+    std::vector<std::string> words = split_at_whitespace(command);
+    if (const auto value = words.size() == 1 ? expand_variable(words.front()) : std::nullopt) {
+        command = *value;
+        words = split_at_whitespace(command);
+    }
+    if (words.empty() || words.back().ends_with('&')) return true;
+    if (words.front().starts_with('#') && command.find('\n') == std::string::npos) return true;
     constexpr std::array switches{"true",     "false",  "yes",     "no",   "on",
                                   "off",      "1",      "0",       ":",    "enabled",
                                   "disabled", "enable", "disable", "none", "auto"};
-    return words.eof() && std::ranges::any_of(switches, [&](const char* each) {
-               return strcasecmp(each, word.c_str()) == 0;
+    return words.size() == 1 && std::ranges::any_of(switches, [&](const char* each) {
+               return strcasecmp(each, words.front().c_str()) == 0;
            });
 }
 

@@ -10,7 +10,7 @@ namespace quorate::apps {
 
 /// Returns whether the command would exit without confirming anything: it is empty, a comment, a
 /// word such as "true" or "on", runs in the background, or is a variable with such a value.
-bool is_no_fence(const std::string& stated);
+bool is_no_fence(std::string command);
 
 /// Returns why the fence of `plan` cannot work, or an empty string. Does not run the command.
 std::string check_fence(const ProgramPlan& plan);

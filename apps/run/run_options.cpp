@@ -190,7 +190,8 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     if (has_fence && is_no_fence(options.program.fence)) {
         return BadUsage{
             "--fence needs a shell command that switches the other machine off and waits for "
-            "that, not true, false, a comment, an unset variable or a background job"};
+            "that, not true, false, a comment, a background job, an unset variable or only "
+            "a name such as $QUORATE_PEER"};
     }
     return options;
 }

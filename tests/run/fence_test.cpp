@@ -324,6 +324,7 @@ TEST(RunFenceUsage, RejectsOptionsThatCannotWork) {
              {"--pair --fence '# off'", "needs a shell command"},
              {"--pair --fence '$NO_SUCH_FENCE'", "an unset variable"},
              {"--pair --fence '${NO_SUCH_FENCE}'", "an unset variable"},
+             {"--pair --fence '$QUORATE_PEER'", "only a name such as $QUORATE_PEER"},
              {"--pair --fence Yes", "needs a shell command"},
              {"--pair --fence ' '", "--fence is empty"},
              {"--pair --fence-delay 100", "requires --fence"},
