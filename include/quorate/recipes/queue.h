@@ -27,7 +27,8 @@ namespace [[gnu::visibility("default")]] quorate {
 class Queue {
 public:
     /// Items with a lower number are delivered first. Items of equal priority are delivered oldest
-    /// first.
+    /// first. With several consumers, neither order is strict: for example, an item that waited for
+    /// a stalled consumer can arrive after later ones.
     struct Priority {
         explicit Priority(std::uint32_t its_number) : number(its_number) {}
         std::uint32_t number;  ///< 0 to 999; the default priority is 100
