@@ -77,7 +77,7 @@ public:
     }
 
     /// Prints the counters. Call it from another thread, because output can block. It does not call
-    /// the library, which would take that as a sign of life even if the loop hangs.
+    /// the library, which would then consider the component alive even if the loop hangs.
     void report() const {
         std::cout << "cycle " << cycles_ << ": " << members_ << " members, set point " << set_point_
                   << ", " << readings_ << " readings, drove " << driven_ << " times, last in term "

@@ -19,7 +19,7 @@ public:
     /// Does nothing unless `plan` has a fence command. `problem` is that of check_fence().
     Fence(const ProgramPlan& plan, std::string problem, MemberOutput& output);
 
-    /// Starts the command when it is due, and handles its result. `is_ready` says whether this
+    /// Starts the command when it is due, and handles its result. `is_ready` is true if this
     /// member's program could run if it had the lease. Never blocks.
     void update(Group& group, bool is_ready, bool is_in_maintenance);
     void on_leader_elected(const LeaderElected& elected) {

@@ -42,7 +42,7 @@ bool shell_succeeds(std::vector<std::string> arguments) {
     return status == 0;
 }
 
-/// Returns the program that `command` begins with, or an empty string if only a shell can tell.
+/// Returns the program that `command` begins with, or an empty string if that needs a shell.
 std::string program_of(const std::string& command) {
     std::istringstream words(command);
     for (std::string word;

@@ -259,7 +259,7 @@ int serve(const po::variables_map& options) {
     config->member.security = security;
     config->member.leave_timeout = Duration::max();
     warn_of_open_peer_port(*config);
-    // All ports listen as zoo.cfg says, like those of Apache's server, with and without keys.
+    // All ports listen as zoo.cfg specifies, like those of Apache's server, with and without keys.
     config->member.security.trust_network = true;
     config->serve.log = config->member.log = {.levels = *levels};
     const std::string metrics_address =

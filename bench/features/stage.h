@@ -34,7 +34,7 @@ struct Sizes {
     std::size_t nodes = 20;     ///< the children of /nodes, named from 0; each holds the payload
     std::size_t listeners = 1;  ///< views, presences, waiters, consumers or sessions
     std::size_t payload = 64;   ///< in bytes
-    std::size_t state = 1;      ///< what the feature itself holds or handles at once
+    std::size_t state = 1;      ///< the items or bytes that the feature holds or handles at once
 };
 
 class Stage {

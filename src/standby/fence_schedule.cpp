@@ -16,7 +16,7 @@ void FenceSchedule::update(Duration now, const GroupStatus& status) {
     }
 }
 
-/// A silence that only the peer has noticed ends with an election that nobody planned.
+/// A silence that only the peer has noticed ends with an unplanned election.
 void FenceSchedule::on_leader_elected(Duration now, ElectionTrigger trigger) {
     const bool is_planned =
         trigger == ElectionTrigger::transfer || trigger == ElectionTrigger::founding;

@@ -35,7 +35,7 @@ constexpr std::string_view to_string(ProgramState state) {
 inline constexpr const char* program_state_help =
     "1 for the current state of this member's program, 0 for the others.";
 
-/// What keeps the maintenance orders that a member knows through a restart of all members.
+/// The storage that preserves a member's maintenance orders across a restart of all members.
 struct OrderStorage {
     enum class Kind : std::uint8_t {
         unknown,  ///< the member runs 0.4.0, which has no file

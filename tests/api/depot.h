@@ -101,7 +101,7 @@ protected:
                      const std::string& command) {
         return outcome(replica(i).submit_once(source, sequence, command, keep()));
     }
-    /// Proposes a command on which nobody votes yet, and runs until the members 0 to 2 were asked.
+    /// Proposes a command, and runs until the members 0 to 2 have the vote request. None votes yet.
     Request open(std::size_t i, const std::string& command, Duration timeout = 30s) {
         answer.reset();
         Request request = replica(i).propose(command, {.timeout = timeout}, keep());

@@ -1,4 +1,4 @@
-// How long a maintenance order lasts, and what `quorate maintenance` says about that.
+// Tests how long a maintenance order lasts, and how `quorate maintenance` reports that.
 #include "pair.h"
 
 namespace quorate::blackbox {

@@ -20,10 +20,10 @@ std::vector<Amount> fill(std::span<const Range> ranges, Amount pool);
 
 /// The amounts above the floor, in the order of State::holders.
 struct Shares {
-    /// What each holder will have once all have followed. A hung holder keeps its claim.
+    /// Each holder's share once all holders have adjusted. A hung holder keeps its claim.
     std::vector<Amount> fair;
-    /// What each holder may claim now: its claim, raised towards `fair` with what is free. The
-    /// values stay the same as holders make those claims, so they need no coordination.
+    /// The amount that each holder may claim now: its claim, raised towards `fair` from the free
+    /// amount. The values stay the same as holders make those claims, so they need no coordination.
     std::vector<Amount> next;
 };
 

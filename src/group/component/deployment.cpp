@@ -82,7 +82,8 @@ Result<SettledSize> settle_size(const GroupSpec& spec, const MemberOptions& memb
     // A durable member replaces this size with the stored one when it loads its data.
     if (!*exposed) return SettledSize{usual_size};
     if (!member.data_dir.empty()) {
-        // If the directory cannot tell, the member either reports why, or repairs itself and joins.
+        // If the stored size is unreadable, the member either reports the cause, or repairs its
+        // directory and joins.
         if (const auto stored = storage::read_stored_size(member.data_dir))
             return *stored != 0 ? SettledSize{*stored} : SettledSize{usual_size, true};
     }

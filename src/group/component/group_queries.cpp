@@ -143,7 +143,8 @@ GroupStatus Group::status() const {
     return impl().status();
 }
 GroupMetrics Group::metrics() const {
-    // This call is no sign of life, because a MetricsServer makes it on a thread of its own.
+    // This call does not count as activity of the component, because a MetricsServer makes it on
+    // its own thread.
     return impl_->in_child() ? GroupMetrics{} : impl_->metrics();
 }
 std::vector<ElectionRecord> Group::elections() const {

@@ -15,7 +15,7 @@ namespace quorate::group {
 inline constexpr const char* min_yes_unreachable_reason =
     "too few members can still vote yes to reach min_yes";
 
-/// Returns a sentence that reports `absent` planned members, which must not be 0.
+/// Returns a message that reports `absent` planned members, which must not be 0.
 std::string describe_absent(std::uint32_t absent);
 PollAnswer answer_on(const consensus::Poll::Ballot& ballot);
 

@@ -44,7 +44,7 @@ void revert_one_member(World& world, std::uint64_t seed) {
     const auto run_for = [&](Nanos time) { world.scheduler().run_until(world.now() + time); };
     if (world.leader() == nullptr) return;
     const raft::Configuration configuration = world.leader()->raft->configuration();
-    // A sole voter has nobody who could hold its entries.
+    // No other voter stores a sole voter's entries.
     if (configuration.joint() || configuration.voters.size() - configuration.witnesses.size() < 2)
         return;
     const std::vector<MemberId> everyone = configuration.everyone();

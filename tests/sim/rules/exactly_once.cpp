@@ -53,7 +53,7 @@ void ProposalsDecided::check(const Proposal& proposal) {
 
 void ProposalsDecided::completed(const std::string& command, const RequestDone& done) const {
     const auto found = proposals_.find(command);
-    // Nobody is asked to vote if the poll fails as it opens.
+    // No member gets a vote request if the poll fails as it opens.
     if (found == proposals_.end() || !found->second.poll) return;
     const Proposal& proposal = found->second;
     if (done.poll == proposal.poll &&

@@ -29,7 +29,7 @@ private:
     struct Component {
         bool reads_registry = false;
         bool will_dispatch = false;
-        registry::Tree tree;  ///< what it reads
+        registry::Tree tree;  ///< the tree that the component reads
         IncarnationId in;
         std::uint64_t position = 0;  ///< the last change that `tree` includes
         Nanos silent_since = base::never;
