@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "apps/page/text.h"
@@ -12,6 +13,8 @@ namespace {
 
 /// The page shows up to this many votes, and up to this many timed actions.
 constexpr std::size_t shown_polls = 16;
+/// This many more of each are kept for the warnings, so that newer polls do not hide a failure.
+constexpr std::size_t hidden_polls = 16;
 constexpr std::int64_t warning_window_ms = 600'000;
 constexpr std::int64_t ns_per_ms = 1'000'000;
 
@@ -126,6 +129,16 @@ std::string_view History::Poll::state() const {
     return is_lost ? "lost" : to_string(others);
 }
 
+bool History::Poll::has_failed() const {
+    return record.outcome == Outcome::lost || std::ranges::any_of(parts, [](const auto& part) {
+               return part.second.fate == ActionFate::missed || part.second.is_lost();
+           });
+}
+
+std::int64_t History::Poll::ended_ms() const {
+    return pending_ms.value_or(moment_ms(record));
+}
+
 void History::take(const InspectedElections& response) {
     for (const ElectionRecord& record : response.elections) {
         if (record.outcome == ElectionOutcome::kept) continue;
@@ -158,13 +171,21 @@ void History::take(const InspectedPolls& response, bool is_latest) {
     }
     if (is_latest && std::exchange(agreed_, agreed) != agreed) ++actions_version_;
     note_unlisted(response, is_latest);
-    for (const Subject subject : {Subject::value, Subject::action}) {
-        const std::vector<const Poll*> all = polls_about(subject);
-        for (std::size_t i = shown_polls; i < all.size(); ++i) {
-            polls_.erase(PollId(all[i]->record.poll));
-        }
-    }
+    trim(Subject::value);
+    trim(Subject::action);
     ++version_;
+}
+
+/// Discards the polls that are neither shown nor needed for a warning. Of those that are not shown,
+/// it keeps the failures, and then the latest to end, which a member may yet report as missed.
+void History::trim(Subject subject) {
+    std::vector<const Poll*> all = polls_about(subject);
+    if (all.size() <= shown_polls + hidden_polls) return;
+    const std::span hidden = std::span(all).subspan(shown_polls);
+    std::ranges::stable_sort(hidden, std::greater(), [](const Poll* poll) {
+        return std::pair(poll->has_failed(), poll->ended_ms());
+    });
+    for (const Poll* poll : hidden.subspan(hidden_polls)) polls_.erase(PollId(poll->record.poll));
 }
 
 /// Settles the known polls that `response` does not list.
@@ -175,7 +196,7 @@ void History::note_unlisted(const InspectedPolls& response, bool is_latest) {
         // members that knew it.
         if (is_latest && !known.record.outcome) known.record.outcome = Outcome::lost;
         const auto part = known.parts.find(response.id);
-        if (part == known.parts.end()) continue;
+        if (part == known.parts.end() || part->second.has_forgotten) continue;
         // A member whose list is full has only overwritten its record, perhaps of a success.
         const bool is_armed = part->second.fate == ActionFate::armed;
         part->second.has_forgotten = is_armed;
@@ -256,9 +277,11 @@ Json History::describe() const {
     }
     all["timeline"] = timeline_.describe(records);
     for (const Poll* vote : polls_about(Subject::value)) {
+        if (all["votes"].size() == shown_polls) break;
         all["votes"].push_back(describe_poll(vote->record, hides_topics_));
     }
     for (const Poll* poll : polls_about(Subject::action)) {
+        if (all["actions"].size() == shown_polls) break;
         Json action = describe_poll(poll->record, hides_topics_);
         action["state"] = poll->state();
         action["clock"] = to_string(poll->record.clock);
@@ -302,8 +325,7 @@ void History::add_action_warnings(std::int64_t now_ms, std::vector<std::string>&
     std::string lost;
     bool is_latest = true;
     for (const Poll* poll : polls_about(Subject::action)) {
-        const std::int64_t ended_ms = poll->pending_ms.value_or(moment_ms(poll->record));
-        if (poll->is_pending() || ended_ms < now_ms - warning_window_ms) continue;
+        if (poll->is_pending() || poll->ended_ms() < now_ms - warning_window_ms) continue;
         const std::string action = name_action(poll->record, hides_topics_);
         std::vector<std::string> late;
         std::vector<std::string> gone;

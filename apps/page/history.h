@@ -76,10 +76,15 @@ private:
         bool is_pending() const { return !record.outcome || fate() == ActionFate::armed; }
         /// Returns the field `state` of an action, which also accounts for the lost parts.
         std::string_view state() const;
+        /// Returns true if the vote was lost, or if a member has missed or lost the action.
+        bool has_failed() const;
+        /// Returns the approximate time at which the poll or its action ended.
+        std::int64_t ended_ms() const;
     };
     /// Returns the votes or the actions: pending polls first, then newest first.
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
+    void trim(Subject subject);
     void note_unlisted(const InspectedPolls& response, bool is_latest);
     void add_action_warnings(std::int64_t now_ms, std::vector<std::string>& warnings) const;
 

@@ -290,6 +290,20 @@ std::optional<standby::Assessment> Present::assess(const GroupStatus& status, bo
     return standby::Assessment{standby::Redundancy::down, "no program is active", "", {}};
 }
 
+/// Returns how many members the group should have. A leaderless group need not state a size, and
+/// its status then shows a default. So it should have as many members as were ever alive at once,
+/// or its stated size if it reports that members are missing.
+std::uint32_t Present::expected_size(const InspectedStatus& response, bool is_coordinated) {
+    if (is_coordinated) return response.status.size;
+    // A restarted member is briefly listed twice.
+    std::set<std::string_view> names;
+    for (const MemberInfo& each : response.status.members) {
+        if (each.alive && each.role != Role::observer) names.insert(each.name);
+    }
+    most_alive_ = std::max(most_alive_, static_cast<std::uint32_t>(names.size()));
+    return response.missing > 0 ? std::max(most_alive_, response.status.size) : most_alive_;
+}
+
 Json Present::describe(const std::string& group, const std::vector<StatusSample>& samples,
                        const std::vector<std::string>& warnings, std::int64_t now_ms) {
     const StatusSample* best = best_of(samples);
@@ -324,7 +338,8 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         const auto is_reachable = [&view](const MemberInfo& member) {
             return view.why_no_answer(member).empty();
         };
-        roster_.update(view.members(), status.size, is_reachable, now_ms);
+        const std::uint32_t size = expected_size(*best->response, view.is_coordinated());
+        roster_.update(view.members(), size, is_reachable, now_ms);
         std::size_t alive = 0;
         for (const Roster::Entry& entry : roster_.members()) {
             const MemberInfo& each = entry.member;
@@ -379,7 +394,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         now.update({{"term", status.term},
                     {"epoch", status.epoch},
                     {"quorum", status.quorum},
-                    {"size", status.size},
+                    {"size", size},
                     {"alive", alive},
                     {"short", coordinated_ ? alive < status.size : missing > 0},
                     {"may_fail", status.may_fail}});

@@ -36,10 +36,12 @@ public:
 
 private:
     std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
+    std::uint32_t expected_size(const InspectedStatus& response, bool is_coordinated);
 
     bool hides_data_;
     Roster roster_;
     NetworkPaths paths_;
+    std::uint32_t most_alive_ = 0;  ///< the peak number of members of a leaderless group
     bool coordinated_ = true;
     bool was_formed_ = false;
     bool has_switchovers_ = false;

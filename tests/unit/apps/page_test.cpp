@@ -125,6 +125,35 @@ TEST(PagePresent, lists_a_faulty_network_path_first_and_warns_only_if_the_fault_
     }
 }
 
+/// Returns the page of a leaderless group without a stated size. Each letter names a member.
+Json leaderless_page(Present& present, std::string_view names) {
+    InspectedStatus response{"plant.A", "a", {}};
+    response.status.id = {0, 'a'};
+    response.status.state = State::follower;
+    response.status.size = 3;
+    for (const char name : names) {
+        response.status.members.push_back(
+            {.id = {0, static_cast<std::uint64_t>(name)}, .name = std::string(1, name)});
+    }
+    return present.describe("plant.A", {sighting_of(response)}, {}, 0);
+}
+
+TEST(PagePresent, WarnsIfALeaderlessGroupShrinksToTheDefaultSize) {
+    Present present;
+    EXPECT_EQ(leaderless_page(present, "abcde")["health"], "good");
+    const Json page = leaderless_page(present, "abc");
+    EXPECT_EQ(page["size"], 5);
+    ASSERT_EQ(page["problems"].size(), 1U);
+    EXPECT_EQ(page["problems"][0]["text"], "d and e are no longer in the group.");
+}
+
+TEST(PagePresent, EndsTheWarningOnceALeaderlessGroupOfTwoHasReplacedItsMember) {
+    Present present;
+    EXPECT_EQ(leaderless_page(present, "ab")["health"], "good");
+    EXPECT_EQ(leaderless_page(present, "a")["short"], true);
+    EXPECT_EQ(leaderless_page(present, "ac")["health"], "good");
+}
+
 InspectedPolls action_at(std::size_t member, ActionFate fate) {
     PollRecord action;
     action.poll = {0, 9};
@@ -147,6 +176,27 @@ TEST(PageHistory, collects_timed_action_results_and_warns_of_a_missed_action_for
     EXPECT_FALSE(history.awaits(three[bob].id));
     EXPECT_EQ(history.warnings(1'001'000),
               std::vector<std::string>{"bob missed the timed action \"close\"."});
+    EXPECT_TRUE(history.warnings(1'601'000).empty());
+}
+
+TEST(PageHistory, WarnsOfALostActionForTenMinutesHoweverManyActionsFollow) {
+    History history;
+    history.take(action_at(ada, ActionFate::armed), true);
+    InspectedPolls restarted = action_at(ada, ActionFate::done);
+    PollRecord success = restarted.polls[0];
+    restarted.polls.clear();
+    for (std::uint32_t i = 1; i <= 100; ++i) {
+        success.poll = {1, i};
+        success.opened_ns = i;
+        success.at += 1ms;
+        if (restarted.polls.size() == kept_polls) restarted.polls.erase(restarted.polls.begin());
+        restarted.polls.push_back(success);
+        history.take(restarted, true);
+    }
+    EXPECT_EQ(history.describe()["actions"].size(), 16U);
+    EXPECT_EQ(
+        history.warnings(1'001'000),
+        std::vector<std::string>{"ada lost the timed action \"close\" by leaving or restarting."});
     EXPECT_TRUE(history.warnings(1'601'000).empty());
 }
 
