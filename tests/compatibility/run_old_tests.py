@@ -4,6 +4,7 @@
 Exits with 1 if a test fails that CORRECTED does not list, or if a listed test does not fail."""
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -39,12 +40,23 @@ CORRECTED = {
         "it expects the survivor to discard its state",
 }
 
+# The upgrade step that gives the seeds of run_with_faults() the faults of the release.
+FORMER_FAULTS = ("{.long_hangs = false, .busy_components = false, .stops = false, .crashes_after_commit = false, "
+                 ".clock_steps = false}")
+
+
+def select_former_faults() -> None:
+    """Adds FORMER_FAULTS to the calls of run_with_faults() in the examples' tests, which all end with a lambda."""
+    for test in (TREE / "examples/tests").glob("*_test.cpp"):
+        test.write_text(re.sub(r"(run_with_faults\(.*?\})\);", rf"\1, {FORMER_FAULTS});", test.read_text(), flags=re.S))
+
 
 def assemble_tree() -> None:
     """Fills TREE with the release's programs and tests, and with links to the rest of the working tree."""
     for name in FROM_RELEASE:
         shutil.rmtree(TREE / name, ignore_errors=True)
     extract(TREE, *FROM_RELEASE)
+    select_former_faults()
     for entry in ROOT.iterdir():
         if entry.name not in (*FROM_RELEASE, "build", ".git") and not (TREE / entry.name).is_symlink():
             (TREE / entry.name).symlink_to(entry)
