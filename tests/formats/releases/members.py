@@ -17,6 +17,7 @@ from typing import Any
 
 Json = Any
 DEADLINE_S = 60
+ORDERS = "/quorate-run/control"
 
 
 @dataclass
@@ -95,6 +96,17 @@ class Member:
     def sync(self, command: str = "sync", **arguments: Json) -> None:
         until(f"{self.name} to {command}", lambda: self.attempt(command, **arguments), lambda done: "error" not in done)
 
+    def leave_budget(self) -> None:
+        """Leaves the budget. The holder's record stays until another holder removes it."""
+        self("leave_budget")
+        until("the holder's node to go", lambda: not any("__holder__" in path for path in self("nodes")))
+
+    def become_program(self, state: str) -> None:
+        """Reports this member as ready, and waits until its program is in `state`."""
+        self("ready")
+        until(f"the state {state}", lambda: self("status")["members"][self.name]["properties"],
+              lambda found: json.loads(found.get("quorate.program", "{}")).get("state") == state)
+
     def stop(self) -> None:
         self.process.stdin.close()
         assert self.process.wait(DEADLINE_S) == 0, f"{self.name} has exited with {self.process.returncode}"
@@ -126,11 +138,11 @@ class Group:
         """Returns the members that hold the data."""
         return [member for member in self.members.values() if not member.options.get("witness")]
 
-    def settle(self) -> None:
-        """Waits until all members have joined, the seats are filled, and a member holds the lease."""
+    def settle(self, empty_seats: int = 0) -> None:
+        """Waits until all members have joined, the other seats are filled, and a member holds the lease."""
         def is_complete(status: Json) -> bool:
             voters = sum(member["voter"] for member in status["members"].values())
-            return status["members"].keys() == self.members.keys() and voters == status["seats"]
+            return status["members"].keys() == self.members.keys() and voters == status["seats"] - empty_seats
 
         for member in self.members.values():
             until(f"{member.name} to see the whole group", lambda: member("status"), is_complete)
@@ -160,6 +172,46 @@ def read_identity(member: Member) -> Json:
                         for name, each in status["members"].items()}}
 
 
+def probe_exactly_once(member: Member, sample: Json) -> Json:
+    """Returns the outcomes of repeated numbered commands, and the commands that were applied since the recording."""
+    machine, found = sample["numbered"]["machine"], {}
+    for source, last in sample["numbered"]["sources"].items():
+        for sequence in [*range(1, last + 1), last + 2]:
+            done = member.attempt("submit_once", machine=machine, source=source, sequence=sequence, data="echo again")
+            found[f"{source} {sequence}"] = done.get("error") or done["reply"]
+    added = member("journal", machine=machine).removeprefix(sample["contents"]["machines"][machine])
+    found["applied"] = [line.split(" ", 1)[1] for line in added.splitlines()]  # the index depends on the elections
+    for source, last in sample["numbered"]["sources"].items():
+        assert member("submit_once", machine=machine, source=source, sequence=last + 1, data="echo")["reply"]
+    return found
+
+
+def probe_recipes(member: Member) -> Json:
+    """Returns the queue's items, and a new holder's share and total once it has freed the former holder's claim."""
+    for _ in range(3):
+        member("take")
+    taken = until("the queue's items", lambda: member("events")["taken"], lambda items: len(items) == 3)
+    records = {path for path in member("nodes") if "/share-" in path}
+    member("want", amount=1000)
+    until("the former holder's record to go", lambda: not records & member("nodes").keys())
+    share = until("the whole budget", lambda: member("want", amount=1000), lambda found: found[0] == found[1] - 2 * 6)
+    member.leave_budget()
+    return {"taken": taken, "budget": share}
+
+
+def probe_orders(programs: Programs, group: Group) -> Json:
+    """Checks that m2 obeys the orders in the registry. Returns the orders that m0 restores from its file."""
+    group.members["m2"].become_program("maintenance")
+    group.members.pop("m2").stop()
+    member = group.members["m0"]
+    member.sync()
+    member("remove", path=ORDERS)
+    member("ready")
+    until("the restored orders", lambda: ORDERS in member("nodes"))
+    orders = json.loads(programs.run(group.folder, "registry", "get", ORDERS, "--connect", member.options["listen"]))
+    return {field: orders[field] for field in ("maintenance", "stamps")}
+
+
 def probe(group: Group, sample: Json) -> Json:
     """Returns the state that only its use reveals: counters, permissions, containers, polls and actions."""
     first = group.holders()[0]
@@ -171,11 +223,21 @@ def probe(group: Group, sample: Json) -> Json:
     for poll in sample["pending_actions"]:
         first("cancel", poll=poll)
         found["cancelled"][poll] = until("a cancellation", lambda: first("events")["cancelled"].get(poll))
+    if "numbered" in sample:
+        found["numbered"] = probe_exactly_once(first, sample)
+    if "/recipes" in sample["contents"]["nodes"]:
+        found["recipes"] = probe_recipes(first)
+    if "empty_seats" in sample:  # a new poll shows which seats count as absent
+        poll = first("poll", data="new", min_yes=0)["poll"]
+        first("vote", poll=poll, yes=False)
+        found["results"]["new"] = until("a poll's result", lambda: first("events")["results"].get(poll))
     if len(group.members) == 1:  # a growth that level 1 refused must not be pending, which gives would_block
         expect_equal("resize", first.attempt("resize", size=3).get("error"), "bad_argument")
     first("remove", path="/container/child")
     until("the empty container to go", lambda: "/container" not in first("nodes"))
     for path in sorted(sample["contents"]["nodes"].keys() - {"/container", "/container/child"}):
+        if path.startswith(("/recipes/", "/quorate-run/")):  # the library manages these nodes
+            continue
         done = first.attempt("create", path=path.rstrip("/") + "/next-", sequential=True)
         found["next_child"][path] = done.get("error") or done["path"]
     return found
@@ -193,7 +255,7 @@ def reopen(programs: Programs, folder: Path, sample: Json) -> Json:
     for start in "first start", "second start":
         with Group(folder) as group:
             group.start(programs, *sample["members"])
-            group.settle()
+            group.settle(sample.get("empty_seats", 0))
             first = group.holders()[0]
             until("the old sessions to end", lambda: not any(node["ephemeral"] for node in first("nodes").values()))
             for member in group.holders():
@@ -208,6 +270,8 @@ def reopen(programs: Programs, folder: Path, sample: Json) -> Json:
                 for name in sample["machines"]:
                     first("submit", machine=name, data="reopened")
                 expected = read_contents(first, sample["machines"])
+            elif ORDERS in expected["nodes"]:  # last, because a program writes its history in the background
+                probed["orders"] = probe_orders(programs, group)
     return probed
 
 

@@ -108,6 +108,43 @@ class Recording(Group):
         if level >= 5 and "versioned" + tag in self.sample["machines"]:
             member("submit", machine="removed" + tag, data="lost")
             member("remove_machine", machine="removed" + tag)
+        if level >= 8:
+            self.write_exactly_once(member, "versioned" + tag)
+
+    def write_exactly_once(self, member: Member, machine: str) -> None:
+        """Leaves numbered commands before and after a checkpoint, and a passed, a failed and an open proposal."""
+        def submit(source: str, sequence: int, **arguments: Json) -> Json:
+            return self.attempt(member, "submit_once", machine=machine, source=source, sequence=sequence, data="echo",
+                                **arguments)
+
+        def propose(command: str) -> Json:
+            member("propose", machine=machine, data=command, wait=False)
+            return {"poll": until("a proposal", lambda: member("events")["proposals"].get(command))}
+
+        if not submit("early", 2):
+            assert not self.attempt(member, "propose", machine=machine, data="refused")
+            return
+        submit("early", 3)
+        submit("long", 1, padding=5000)  # causes a checkpoint, and its reply is too long to be kept
+        until("the checkpoint", lambda: member("command_bytes").get(machine) == 0)
+        for sequence in 1, 2, 2:
+            submit("late", sequence)
+        self.sample["numbered"] = {"machine": machine, "sources": {"early": 3, "long": 1, "late": 2}}
+        voters = self.voters()
+        for outcome in "yes", "no":
+            poll = self.vote(propose(f"echo {outcome}"), voters[:-1])
+            self.vote({"poll": poll}, voters[-1:], yes=outcome == "yes")
+            assert until("a poll's result", lambda: member("events")["results"].get(poll))[0] == outcome
+        self.sample["open_polls"][self.vote(propose("echo open"), voters[:-1])] = {voters[-1].name: True}
+
+    def write_recipes(self, member: Member) -> None:
+        """Leaves queue items of three priorities, and a budget with a changed total and a former holder's claim."""
+        for priority in 200, 100, 7:
+            member("put", data=f"priority {priority}", priority=priority)
+        member("want", amount=63)
+        member("set_total", total=500)
+        until("a share", lambda: member("want", amount=63) == [63, 500])
+        member.leave_budget()
 
     def set_stat(self, member: Member, path: str) -> None:
         """Sends SetStat as a ZooKeeper client, and leaves the client's session open."""
@@ -127,16 +164,30 @@ class Recording(Group):
 
         until("a response to SetStat", send)  # level 1 refuses it
 
+    def voters(self) -> list[Member]:
+        """Returns the electorate of a poll."""
+        return [each for each in self.holders() if not each.options.get("tie_breaker")]
+
+    def vote(self, done: Json, members: list[Member], yes: bool = True) -> str:
+        """Lets `members` vote in the poll that the response `done` names, and returns its id."""
+        for voter in members:
+            voter.sync()
+            voter("vote", poll=done["poll"], yes=yes)
+        # A vote completes while the leader still buffers it, so a kill could lose it.
+        if self.release.quorate.exists():
+            until("the votes to be counted", lambda: self.read_ballots(done["poll"]),
+                  lambda ballots: all(ballots.get(voter.name) in ("yes", "no") for voter in members))
+        return done["poll"]
+
+    def read_ballots(self, poll: str) -> Json:
+        """Returns the committed ballots of `poll`, by the voter's name."""
+        lines = self.release.run(self.folder, "polls", "--json", "--connect", self.members["m0"].options["listen"])
+        return {ballot["voter_name"]: ballot["answer"] for record in map(json.loads, lines.splitlines())
+                if record["poll"] == poll for ballot in record["ballots"]}
+
     def write_polls(self, member: Member) -> None:
         """Leaves a closed poll, open polls that lack one vote, and an agreed action."""
-        voters = [each for each in self.holders() if not each.options.get("tie_breaker")]
-
-        def vote(done: Json, members: list[Member]) -> str:
-            for voter in members:
-                voter.sync()
-                voter("vote", poll=done["poll"], yes=True)
-            return done["poll"]
-
+        voters, vote = self.voters(), self.vote
         closed = vote(member("poll", data="closed"), voters)
         action = vote(member("action", data="pending", at_s=YEAR_2100_S), voters)
         for poll in closed, action:
@@ -145,6 +196,11 @@ class Recording(Group):
         self.sample["open_polls"][vote(member("poll", data="open"), voters[:-1])] = {voters[-1].name: True}
         if self.release.level >= 5 and (done := self.attempt(member, "poll", data="all", min_yes=len(voters))):
             self.sample["open_polls"][vote(done, voters[:-1])] = {voters[-1].name: False}
+
+    def force_snapshot(self, member: Member) -> None:
+        """Makes members compact their logs, if they have a `kept_entries` of at most 300."""
+        for _ in range(50):
+            member("set", path="/config", padding=10_000)
 
     def finish(self, member: Member, stop: bool = False) -> None:
         """Makes the last writes, and records the contents. Unless `stop` is set, the members will be killed."""
@@ -170,6 +226,8 @@ def everything(group: Recording, last: Json = None, **options: Json) -> Member:
     member = group.found(3, last, **options)
     group.write_basics(member)
     group.write_features(member)
+    if group.release.level >= 8:
+        group.write_recipes(member)
     group.write_polls(member)
     return member
 
@@ -180,8 +238,7 @@ def log(group: Recording) -> None:
 
 def snapshot(group: Recording) -> None:
     member = everything(group, kept_entries=100)
-    for _ in range(50):
-        member("set", path="/config", padding=10_000)
+    group.force_snapshot(member)
     group.finish(member)
 
 
@@ -247,6 +304,37 @@ def pair_alone(group: Recording) -> None:
     group.finish(member)
 
 
+def absent(group: Recording) -> None:
+    """Leaves two seats empty: that of a member, which polls count as absent, and that of a witness."""
+    member = group.found(5, {"witness": True}, kept_entries=300)
+    group.write_basics(member)
+    for _ in range(2):
+        name = group.sample["members"].pop()["name"]
+        group.members.pop(name).stop()
+        shutil.rmtree(group.folder / name)
+    group.sample["empty_seats"] = 2
+    group.settle(empty_seats=2)
+    group.sample["open_polls"][member("poll", data="in the snapshot", min_yes=0)["poll"]] = {"m1": False}
+    group.force_snapshot(member)
+    group.sample["open_polls"][member("poll", data="in the log", min_yes=0)["poll"]] = {"m1": False}
+    group.finish(member)
+
+
+def maintenance(group: Recording) -> None:
+    """Leaves an order for m2 and an ended one in the registry. Only m0 runs a program, and so has them in a file."""
+    member = group.found(3)
+    group.write_basics(member)
+    group.members.pop("m2").stop()
+    member.become_program("active")
+    for order in ("on", "m2"), ("on", "spare"), ("off", "spare"):
+        group.release.run(group.folder, "maintenance", *order, "--absent", "--connect", member.options["listen"])
+    until("the ended order in the file", lambda: json.loads((group.folder / "m0/orders-sample.A.json").read_text()),
+          lambda orders: orders["maintenance"] == ["m2"] and "spare" in orders["stamps"])
+    group.start(group.release, group.sample["members"][2])
+    group.settle()
+    group.finish(member)
+
+
 def mixed(previous: Programs, completes: bool) -> Callable[[Recording], None]:
     """Returns a scenario in which a rolling update from `previous` is interrupted, or `completes`.
 
@@ -308,6 +396,8 @@ def scenarios(release: Programs, previous: list[Programs]) -> dict[str, Callable
         chosen += [plain, log, snapshot, witness, few_voters, many_members, grown]
     if release.level >= 7:
         chosen += [tie_breaker, pair, pair_alone, backup]
+    if release.level >= 8:
+        chosen += [absent, maintenance]
     found = {scenario.__name__: scenario for scenario in chosen}
     for older in previous:
         found[f"mixed_with_level_{older.level}"] = mixed(older, completes=False)

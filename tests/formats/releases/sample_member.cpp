@@ -10,6 +10,7 @@
 #include <iostream>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -18,10 +19,14 @@
 
 // The newest protocol level of the linked library, which determines its API. record.py defines it.
 #ifndef LEVEL
-#define LEVEL 7
+#define LEVEL 8
 #endif
 #if LEVEL >= 4
 #include "quorate/state_machine.h"
+#endif
+#if LEVEL >= 8
+#include "quorate/recipes/budget.h"
+#include "quorate/recipes/queue.h"
 #endif
 
 namespace {
@@ -79,7 +84,9 @@ struct Journal : StateMachine {
     std::string apply(std::string_view command, const CommandInfo& info) override {
         lines += std::to_string(info.index) + " " + info.sender.hex() + " " +
                  std::to_string(info.timestamp_ns) + " " + describe(command) + "\n";
-        return {};
+        // The samples store digests of replies, so a command's reply must never change.
+        if (!command.starts_with("echo")) return {};
+        return std::to_string(info.index) + " " + std::string(command);
     }
     std::string snapshot() const override { return lines; }
     void restore(std::string_view snapshot) override { lines = snapshot; }
@@ -121,7 +128,15 @@ public:
         group.on_vote_result([this](const VoteResult& result) {
             events_["results"][result.poll.hex()] = {to_string(result.outcome), result.yes_votes,
                                                      result.no_votes, result.electorate};
+#if LEVEL >= 8
+            if (result.absent != 0) events_["results"][result.poll.hex()].push_back(result.absent);
+#endif
         });
+#if LEVEL >= 8
+        group.on_vote_request([this](const VoteRequest& request) {
+            if (!request.machine.empty()) events_["proposals"][request.topic] = request.poll.hex();
+        });
+#endif
         group.on_action_cancelled([this](const ActionCancelled& action) {
             events_["cancelled"][action.poll.hex()] = action.scheduled.count();
         });
@@ -146,10 +161,33 @@ public:
 #if LEVEL >= 4
         if (name == "journal") return journal(command).lines;
 #endif
-        const auto done = group_.await(request(name, command), 20s);
+#if LEVEL >= 8
+        if (name == "command_bytes") {
+            Json bytes = Json::object();
+            for (const MachineStatus& each : group_.metrics().machines)
+                bytes[each.name] = each.command_bytes;
+            return bytes;
+        }
+        if (name == "want") return want(command.at("amount"));
+        if (name == "leave_budget") {
+            budget_.reset();
+            return {};
+        }
+        if (name == "take") {
+            queue().take([this](const std::string& item) { events_["taken"].push_back(item); });
+            return {};
+        }
+#endif
+        const Request pending = request(name, command);
+        if (!command.value("wait", true)) return {};
+        const auto done = group_.await(pending, 20s);
         if (!done) return {{"error", to_string(done.error().code)}, {"why", done.error().message}};
-        return {{"poll", done->poll.hex()},
-                {"path", done->parts.empty() ? "" : done->parts[0].path}};
+        Json response = {{"poll", done->poll.hex()},
+                         {"path", done->parts.empty() ? "" : done->parts[0].path}};
+#if LEVEL >= 8
+        response["reply"] = describe(done->data.view());
+#endif
+        return response;
     }
 
 private:
@@ -228,6 +266,19 @@ private:
 #if LEVEL >= 7
         if (name == "continue_alone") return group_.continue_alone();
 #endif
+#if LEVEL >= 8
+        if (name == "submit_once") {
+            return journal(command).replica.submit_once(command.at("source"),
+                                                        command.at("sequence"), data);
+        }
+        if (name == "propose") {
+            return journal(command).replica.propose(data,
+                                                    {.kind = Voting::consensus, .timeout = 24h});
+        }
+        if (name == "set_total") return budget_.value().set_total(command.at("total"));
+        if (name == "put") return queue().put(data, Queue::Priority{command.at("priority")});
+        if (name == "ready") return group_.set_ready(true);
+#endif
         throw std::invalid_argument("unknown command " + name);
     }
 
@@ -244,12 +295,29 @@ private:
 
     std::map<std::string, Journal> journals_;
 #endif
+#if LEVEL >= 8
+    /// Joins the budget if necessary. Returns this holder's share and the total.
+    Json want(std::uint64_t amount) {
+        const BudgetOptions options{
+            .total = 400, .floor = 6, .release_time = 50ms, .hold_time = 200ms};
+        if (!budget_) budget_.emplace(group_.registry(), "/recipes/budget", options);
+        budget_->want(amount);
+        if (const auto problem = budget_->problem()) return {{"error", problem->message}};
+        return {budget_->held(), budget_->total()};
+    }
+
+    Queue& queue() {
+        return queue_ ? *queue_ : queue_.emplace(group_.registry(), "/recipes/queue");
+    }
+
+    std::optional<Budget> budget_;
+    std::optional<Queue> queue_;
+#endif
     Coordinator& coordinator_;
     Group& group_;
-    Json events_ = {{"replay_from", 0},
-                    {"messages", Json::array()},
-                    {"results", Json::object()},
-                    {"cancelled", Json::object()}};
+    Json events_ = {{"replay_from", 0},          {"messages", Json::array()},
+                    {"results", Json::object()}, {"proposals", Json::object()},
+                    {"taken", Json::array()},    {"cancelled", Json::object()}};
 };
 
 }  // namespace
