@@ -1,6 +1,8 @@
 #include "base/block_owner.h"
 
+#include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <cstring>
 #include <new>
 
@@ -30,6 +32,20 @@ constinit thread_local ReturnStack* own_return_stack = nullptr;
 /// Returned blocks that this thread has detached from its stack but not yet popped. The owner
 /// detaches the whole stack at once, which rules out the ABA problem.
 constinit thread_local ReturnedBlock* detached_blocks = nullptr;
+
+/// The bytes that this owner may still allocate before it calls extend_arena() again.
+constinit thread_local std::size_t arena_headroom = 0;
+
+/// Makes malloc extend this thread's arena in one step, if it lacks a large free chunk. glibc
+/// extends a secondary arena only by what a request needs, so a growing log would cost one
+/// mprotect() for each page. Returns the number of bytes that the extension covers.
+std::size_t extend_arena() {
+    // Below glibc's thresholds for mapping a chunk separately, and for trimming the arena.
+    constexpr std::size_t step = 120 << 10;
+    void* volatile chunk = std::malloc(step);  // volatile, or the compiler omits both calls
+    std::free(chunk);
+    return step;
+}
 
 ReturnStack* claim_return_stack() {
     for (ReturnStack* stack = all_return_stacks.load(); stack != nullptr; stack = stack->next) {
@@ -65,6 +81,10 @@ BlockOwner::~BlockOwner() {
 }
 
 void* allocate_block(std::size_t length) {
+    if (own_return_stack != nullptr) {
+        if (arena_headroom < length) arena_headroom = extend_arena();
+        arena_headroom -= std::min(arena_headroom, length);
+    }
     void* const block = ::operator new(length + sizeof(OwnerTag));
     const OwnerTag tag{own_return_stack};
     std::memcpy(static_cast<char*>(block) + length, &tag, sizeof tag);

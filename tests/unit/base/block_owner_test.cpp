@@ -2,11 +2,13 @@
 #include "base/block_owner.h"
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <atomic>
 #include <cstring>
 #include <set>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/large_blocks.h"
@@ -47,6 +49,23 @@ protected:
         return bytes;
     }
 };
+
+TEST_F(BlockOwnerTest, WorkerExtendsItsArenaInLargeSteps) {
+    run_as_worker([] {
+        constexpr std::size_t length = 1024;
+        constexpr std::size_t count = 8192;
+        std::vector<void*> blocks(count);
+        std::size_t extensions = 0;
+        std::size_t arena_bytes = mallinfo2().arena;
+        for (void*& block : blocks) {
+            block = allocate_block(length);
+            const std::size_t bytes = mallinfo2().arena;
+            extensions += std::exchange(arena_bytes, bytes) != bytes ? 1 : 0;
+        }
+        for (void* block : blocks) free_block(block, length);
+        EXPECT_LT(extensions, count * length / (16 << 10));
+    });
+}
 
 TEST_F(BlockOwnerTest, WorkerReusesBlocksFreedByAnotherThread) {
     run_as_worker([] {
