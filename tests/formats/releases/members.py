@@ -18,6 +18,7 @@ from typing import Any
 Json = Any
 DEADLINE_S = 60
 ORDERS = "/quorate-run/control"
+UNDECIDED = ("unknown_outcome", "no_leader", "no_quorum")  # the errors that a stall or an election causes
 
 
 @dataclass
@@ -93,6 +94,26 @@ class Member:
         assert not (isinstance(response, dict) and "error" in response), f"{self.name}: {command}: {response}"
         return response
 
+    def decide(self, command: str, **arguments: Json) -> Json:
+        """Like attempt(), but repeats the request while a slow machine leaves it undecided.
+
+        The response's key "repeated" is true if an earlier attempt may have been applied too. That cannot happen
+        afterwards, because the group skips a request that a later one has overtaken.
+        """
+        done = self.attempt(command, **arguments)
+        if done.get("error") not in UNDECIDED:
+            return {**done, "repeated": False}
+        done = until(f"{self.name} to decide {command}", lambda: self.attempt(command, **arguments),
+                     lambda response: response.get("error") not in UNDECIDED)
+        return {**done, "repeated": True}
+
+    def complete(self, command: str, if_applied: tuple[str, ...] = (), **arguments: Json) -> Json:
+        """Like decide(), but the request must succeed. Only a repetition may fail, with an error in `if_applied`."""
+        done = self.decide(command, **arguments)
+        assert "error" not in done or done["repeated"] and done["error"] in if_applied, \
+            f"{self.name}: {command}: {done}"
+        return done
+
     def sync(self, command: str = "sync", **arguments: Json) -> None:
         until(f"{self.name} to {command}", lambda: self.attempt(command, **arguments), lambda done: "error" not in done)
 
@@ -103,7 +124,7 @@ class Member:
 
     def become_program(self, state: str) -> None:
         """Reports this member as ready, and waits until its program is in `state`."""
-        self("ready")
+        self.complete("ready")
         until(f"the state {state}", lambda: self("status")["members"][self.name]["properties"],
               lambda found: json.loads(found.get("quorate.program", "{}")).get("state") == state)
 
@@ -177,12 +198,12 @@ def probe_exactly_once(member: Member, sample: Json) -> Json:
     machine, found = sample["numbered"]["machine"], {}
     for source, last in sample["numbered"]["sources"].items():
         for sequence in [*range(1, last + 1), last + 2]:
-            done = member.attempt("submit_once", machine=machine, source=source, sequence=sequence, data="echo again")
+            done = member.decide("submit_once", machine=machine, source=source, sequence=sequence, data="echo again")
             found[f"{source} {sequence}"] = done.get("error") or done["reply"]
     added = member("journal", machine=machine).removeprefix(sample["contents"]["machines"][machine])
     found["applied"] = [line.split(" ", 1)[1] for line in added.splitlines()]  # the index depends on the elections
     for source, last in sample["numbered"]["sources"].items():
-        assert member("submit_once", machine=machine, source=source, sequence=last + 1, data="echo")["reply"]
+        assert member.complete("submit_once", machine=machine, source=source, sequence=last + 1, data="echo")["reply"]
     return found
 
 
@@ -205,11 +226,21 @@ def probe_orders(programs: Programs, group: Group) -> Json:
     group.members.pop("m2").stop()
     member = group.members["m0"]
     member.sync()
-    member("remove", path=ORDERS)
-    member("ready")
+    member.complete("remove", if_applied=("no_node",), path=ORDERS)
+    member.complete("ready")
     until("the restored orders", lambda: ORDERS in member("nodes"))
     orders = json.loads(programs.run(group.folder, "registry", "get", ORDERS, "--connect", member.options["listen"]))
     return {field: orders[field] for field in ("maintenance", "stamps")}
+
+
+def probe_next_child(member: Member, path: str) -> str:
+    """Creates a sequential child of `path`. Returns its path, which reveals the stored counter, or the error."""
+    prefix = path.rstrip("/") + "/next-"
+    done = member.decide("create", path=prefix, sequential=True)
+    if "error" in done or not done["repeated"]:
+        return done.get("error") or done["path"]
+    member.sync()
+    return min(child for child in member("nodes") if child.startswith(prefix))  # that of the first applied attempt
 
 
 def probe(group: Group, sample: Json) -> Json:
@@ -218,28 +249,27 @@ def probe(group: Group, sample: Json) -> Json:
     found = {"messages": first("events")["messages"], "results": {}, "cancelled": {}, "next_child": {}}
     for poll, votes in sample["open_polls"].items():
         for name, yes in votes.items():
-            group.members[name].attempt("vote", poll=poll, yes=yes)
+            group.members[name].decide("vote", poll=poll, yes=yes)
         found["results"][poll] = until("a poll's result", lambda: first("events")["results"].get(poll))
     for poll in sample["pending_actions"]:
-        first("cancel", poll=poll)
+        first.complete("cancel", if_applied=("too_late", "unknown_poll"), poll=poll)
         found["cancelled"][poll] = until("a cancellation", lambda: first("events")["cancelled"].get(poll))
     if "numbered" in sample:
         found["numbered"] = probe_exactly_once(first, sample)
     if "/recipes" in sample["contents"]["nodes"]:
         found["recipes"] = probe_recipes(first)
     if "empty_seats" in sample:  # a new poll shows which seats count as absent
-        poll = first("poll", data="new", min_yes=0)["poll"]
-        first("vote", poll=poll, yes=False)
+        poll = first.complete("poll", data="new", min_yes=0)["poll"]
+        first.complete("vote", if_applied=("too_late",), poll=poll, yes=False)
         found["results"]["new"] = until("a poll's result", lambda: first("events")["results"].get(poll))
     if len(group.members) == 1:  # a growth that level 1 refused must not be pending, which gives would_block
-        expect_equal("resize", first.attempt("resize", size=3).get("error"), "bad_argument")
-    first("remove", path="/container/child")
+        expect_equal("resize", first.decide("resize", size=3).get("error"), "bad_argument")
+    first.complete("remove", if_applied=("no_node",), path="/container/child")
     until("the empty container to go", lambda: "/container" not in first("nodes"))
     for path in sorted(sample["contents"]["nodes"].keys() - {"/container", "/container/child"}):
         if path.startswith(("/recipes/", "/quorate-run/")):  # the library manages these nodes
             continue
-        done = first.attempt("create", path=path.rstrip("/") + "/next-", sequential=True)
-        found["next_child"][path] = done.get("error") or done["path"]
+        found["next_child"][path] = probe_next_child(first, path)
     return found
 
 
@@ -268,7 +298,7 @@ def reopen(programs: Programs, folder: Path, sample: Json) -> Json:
             if probed is None:
                 probed = probe(group, sample)
                 for name in sample["machines"]:
-                    first("submit", machine=name, data="reopened")
+                    first.complete("submit", machine=name, data="reopened")
                 expected = read_contents(first, sample["machines"])
             elif ORDERS in expected["nodes"]:  # last, because a program writes its history in the background
                 probed["orders"] = probe_orders(programs, group)
