@@ -175,10 +175,7 @@ std::optional<std::vector<registry::Access>> ClientRights::read_list(RecordReade
         usable = usable &&
                  ((scheme == "world" && id == "anyone") || (scheme == "digest" && is_digest(id)) ||
                   (scheme == "x509" && !id.empty()) || (scheme == "ip" && parse_network(id)));
-        const std::string identity = std::string(scheme) + ':' + std::string(id);
-        list_one(identity, rights);
-        // getACL omits the alias beside this name, so writing its result back must restore it.
-        if (alias_ && scheme == "x509" && matches(identity)) list_one(*alias_, rights);
+        list_one(std::string(scheme) + ':' + std::string(id), rights);
     }
     if (!usable || count == 0 || reader.broken()) return std::nullopt;
     const registry::Access all{"world:anyone", registry::may_do_all};

@@ -63,9 +63,8 @@ public:
                             const std::vector<registry::Access>& list) const;
 
     /// Parses an ACL from a request, expanding the scheme "auth" to the client's digest and x509
-    /// identities. Adds the client's alias to each entry for its x509 identity. Returns nullopt if
-    /// the ACL is invalid, and an empty list if it is the open ACL (all permissions for
-    /// world:anyone).
+    /// identities and its alias. Returns nullopt if the ACL is invalid, and an empty list if it is
+    /// the open ACL (all permissions for world:anyone).
     std::optional<std::vector<registry::Access>> read_list(RecordReader& reader) const;
 
 private:

@@ -124,30 +124,6 @@ TEST(ZooKeeperLogins, AuthSchemeAlsoStoresTheCertificateNameThatOlderServersKnow
     EXPECT_EQ(owner.call(Operation::get_access, path_body("/old")).reader().number(), 1);
 }
 
-TEST(ZooKeeperLogins, WritingBackAnAclKeepsTheCertificateNameThatGetAclOmits) {
-    // The two certificates differ only in the string type of the attribute.
-    Plant plant;
-    Caller owner(plant);
-    plant.server.show_certificate(owner.id(), {"2.5.4.12=#130141", "title=A"});
-    owner.greet();
-    Caller renewed(plant);
-    plant.server.show_certificate(renewed.id(), {"2.5.4.12=#0c0141", "title=A"});
-    renewed.greet();
-    owner.call(Operation::create, create_body("/own", "", 0, "auth", ""));
-
-    std::string shown;
-    RecordWriter writer(shown);
-    writer.bytes("/own");
-    writer.number(1);
-    writer.number(registry::may_do_all);
-    writer.bytes("x509");
-    writer.bytes("2.5.4.12=#130141");
-    writer.number(-1);
-    ASSERT_EQ(owner.call(Operation::set_access, shown).code, Code::ok);
-    EXPECT_EQ(owner.call(Operation::get_access, path_body("/own")).reader().number(), 1);
-    EXPECT_EQ(renewed.call(Operation::get_data, path_body("/own")).code, Code::ok);
-}
-
 TEST(ZooKeeperLogins, CertificateKeepsOneSpellingIfTheOtherIsTooLong) {
     const std::string too_long = "CN=" + std::string(1024, 'a');
     for (const CertificateName& name :
