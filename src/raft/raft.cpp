@@ -11,11 +11,12 @@ namespace quorate::raft {
 
 namespace {
 
-/// Returns whether `entries` are at least as large as the smallest piece of a base::SendWindow.
+/// Returns whether `entries` are at least as large as the smallest piece of a base::SendWindow,
+/// which is that of an upload to four or more followers.
 bool is_bulk_data(const Entries& entries) {
     std::size_t bytes = 0;
     for (const Entry& entry : entries) bytes += entry.data.size();
-    return bytes >= 2048;
+    return bytes >= 512;
 }
 
 void check_usable(const Options& options) {

@@ -61,6 +61,25 @@ TEST(UploadBesideSlowDisks, DoesNotOverflowAShortQueue) {
     }
 }
 
+TEST(UploadBesideSlowDisks, KeepsItsRateWithTheSmallPiecesOfALargerGroup) {
+    for (const std::uint32_t members : {4U, 5U, 7U}) {
+        for (const Nanos sync_time : {10ms, 30ms}) {
+            LargeState::Plan plan = pumping_station(StateTransfer::repair);
+            plan.state_bytes = 2'000'000;
+            plan.profile.spec.durable = true;
+            plan.profile.spec.size = plan.profile.machines = plan.profile.anchors = members;
+            plan.profile.sync_time = sync_time;
+            plan.profile.weather.delay_min = plan.profile.weather.delay_max = 7500us;
+            plan.profile.links.bits_per_second = (members - 1) * 1'000'000ULL;
+            plan.profile.links.queue = 500ms;
+            Counters counters;
+            const Story story(false);
+            LargeState state(plan, 1, story, counters);
+            EXPECT_EQ(violated_rule([&] { state.run(); }), "none") << plan.describe();
+        }
+    }
+}
+
 TEST(LargeStateChecker, DetectsATransferThatIsTooSlow) {
     LargeState::Plan plan = pumping_station(StateTransfer::replacement);
     plan.profile.compaction.chunk_bytes = 100;

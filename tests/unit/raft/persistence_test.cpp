@@ -142,7 +142,9 @@ TEST(Persistence, AcknowledgesTheArrivalOfBulkDataUnlessTheDiskIsFast) {
         for (const AppendReply& reply : ahead) EXPECT_EQ(reply.match, 3U);
         return !ahead.empty();
     };
-    EXPECT_TRUE(replies_ahead(10ms, 2048));
+    const std::size_t smallest_piece =
+        base::SendWindow().next_piece({}, {30ms, 65536, 65536, /*copies=*/100});
+    EXPECT_TRUE(replies_ahead(10ms, smallest_piece));
     EXPECT_FALSE(replies_ahead(10ms, 100));
     EXPECT_FALSE(replies_ahead(1ms, 2048));
 }
