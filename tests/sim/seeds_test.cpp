@@ -369,6 +369,10 @@ TEST(Seeds, ALateCopyOfALockRequestDoesNotFailItsPendingRetry) {
     expect_packet_seeds_pass({1799138129}, default_dimensions);
 }
 
+TEST(Seeds, AnAnswerMayPrecedeTheReportOfEventsDroppedUnderANewId) {
+    expect_packet_seeds_pass({1799900272}, default_dimensions);
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

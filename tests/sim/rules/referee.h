@@ -124,7 +124,9 @@ private:
         Nanos promised_until = base::long_ago;  ///< of its clock, after its last turn
         IncarnationId left;  ///< the last one that it gave up, and its promise then
         Nanos left_promised_until = base::long_ago;
-        bool may_miss = false;     ///< its mailbox was full, so that it isn't told everything
+        bool may_miss = false;  ///< its mailbox was full, so that it isn't told everything
+        /// True from a dropped event until the EventsLost that reports it.
+        bool awaits_events_lost = false;
         bool polls_lost = false;   ///< in this turn it gave up, or was given the state
         bool quorum_lost = false;  ///< as it was told
         /// As it was told, and by what that was last judged: whether it leads, the index of the

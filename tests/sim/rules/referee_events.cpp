@@ -12,12 +12,15 @@ void Referee::posted(Process& process, const Event& event, bool taken) {
     if (is_dismissed_) return;
     if (!process.loop || watches_.size() <= process.life) return;  // it is just being made
     notice_incarnation(process);
+    // This function sees only the first event that a full mailbox drops. The member may take a new
+    // id before the EventsLost, which also reports the messages that are dropped under that id.
+    watch(process).awaits_events_lost |= !taken;
+    if (watch(process).awaits_events_lost) losses_.excuse(process.loop->id());
     if (!taken) {
         if (profile_.dimensions.components)
             expect_decisions_first(process.label(), event, process.mailbox.waiting());
         // From here on it isn't told everything, which it learns from `events_lost`.
         watch(process).may_miss = true;
-        losses_.excuse(process.loop->id());
         watch(process).may_fail = 0;
         membership_.ends(process.life);
         leaderless_.ends(process.life);
@@ -178,8 +181,7 @@ void Referee::told(Process& process, const Split& event) {
 }
 
 void Referee::told(Process& process, const EventsLost&) {
-    // posted() sees only the first event that a full mailbox drops. The member may have taken a new
-    // id since then, and this event also reports the messages that were dropped under that id.
+    watch(process).awaits_events_lost = false;
     losses_.excuse(process.loop->id());
     watch(process).may_miss = true;
 }
