@@ -14,7 +14,7 @@ struct Transition {
     Phase to;
 };
 
-constexpr Transition transitions[] = {
+constexpr Transition lifecycle_table[] = {
     {Phase::created, LifeEvent::start, Phase::seeking},
     {Phase::seeking, LifeEvent::enter, Phase::catching_up},
     {Phase::seeking, LifeEvent::join, Phase::joined},  // A leaderless group has no incarnation.
@@ -47,10 +47,10 @@ constexpr Transition transitions[] = {
 }  // namespace
 
 void Lifecycle::apply(LifeEvent event) {
-    const auto* next = std::ranges::find_if(transitions, [&](const Transition& each) {
+    const auto* next = std::ranges::find_if(lifecycle_table, [&](const Transition& each) {
         return each.from == phase_ && each.event == event;
     });
-    QUORATE_CHECK(next != std::end(transitions),
+    QUORATE_CHECK(next != std::end(lifecycle_table),
                   "Lifecycle: event " + std::to_string(static_cast<int>(event)) +
                       " cannot occur in phase " + std::to_string(static_cast<int>(phase_)));
     phase_ = next->to;
