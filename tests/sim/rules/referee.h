@@ -124,7 +124,7 @@ private:
         Nanos promised_until = base::long_ago;  ///< of its clock, after its last turn
         IncarnationId left;  ///< the last one that it gave up, and its promise then
         Nanos left_promised_until = base::long_ago;
-        bool may_miss = false;  ///< its mailbox was full, so that it isn't told everything
+        bool may_miss = false;  ///< true once its full mailbox has dropped an event
         /// True from a dropped event until the EventsLost that reports it.
         bool awaits_events_lost = false;
         bool polls_lost = false;   ///< in this turn it gave up, or was given the state
