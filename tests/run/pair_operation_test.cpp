@@ -92,6 +92,13 @@ TEST_F(PairOperation, StopWarnsAndFailsIfTheLearnerMakesNoProgress) {
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "abandoned the hand-over to bert", anna.errors());
 }
 
+TEST_F(PairOperation, StopWarnsAndFailsIfTheLearnerCrashesAfterAnEarlierCleanStop) {
+    Process& anna = stop_anna_beside_a_paused_learner();
+    members_["bert"]->kill();
+    EXPECT_EQ(anna.await_exit(), 1);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "abandoned the hand-over to bert", anna.errors());
+}
+
 TEST_F(PairOperation, SecondSignalEndsTheWait) {
     Process& anna = stop_anna_beside_a_paused_learner();
     anna.send_signal(SIGTERM);

@@ -135,6 +135,7 @@ void Peers::starts_again(MemberId id, base::Start start, Nanos now) {
     set_start(id, start);
     Peer& peer = at(id, now);
     peer.address.version = Address::outdated;
+    peer.left_cleanly = false;
     peer.newest_level = 0;
     peer.reads_packed = false;
     peer.run_known_at = now;

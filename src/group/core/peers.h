@@ -75,9 +75,9 @@ struct Peer {
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
     bool sent_farewell = false;
-    /// True if the peer left on purpose: it left the roster voluntarily, or sent a Farewell with
-    /// `clean` set. majority_has_crashed() does not count such a peer as crashed. Always false in a
-    /// leaderless group.
+    /// True if the peer's latest run left on purpose: it left the roster voluntarily, or sent a
+    /// Farewell with `clean` set. majority_has_crashed() does not count such a peer as crashed.
+    /// Always false in a leaderless group.
     bool left_cleanly = false;
     /// The time when this member learned the durable peer's latest run (start number), or
     /// base::never if it has learned none.

@@ -61,7 +61,9 @@ struct EffectHandler::Effects {
         parts.poll_recorder.left_roster(member);
         parts.notice_start(member.id, {effect.run});
         parts.failure_detector.forget(member.id);
-        if (effect.reason == Departure::left) parts.peers.mark_left(member.id);
+        // A lagging member may apply the Leave after it has heard the peer's next run.
+        if (effect.reason == Departure::left && effect.run >= parts.peers.run_of(member.id))
+            parts.peers.mark_left(member.id);
         if (member.id == context.self) {
             context.life.apply(LifeEvent::exit_roster);
             if (context.life.is_leaving()) return;
