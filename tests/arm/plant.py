@@ -73,7 +73,7 @@ class Plant:
         self.members: list[Member] = []
         # A loopback broadcast on a free port reaches no other test or machine.
         with socket.socket(type=socket.SOCK_DGRAM) as probe:
-            probe.bind(("127.0.0.1", 0))
+            probe.bind(("127.255.255.255", 0))
             self.beacon = f"127.255.255.255:{probe.getsockname()[1]}"
 
     def start(self, name: str, quorate: list[str], *options: str, clock: str = "monotonic") -> Member:

@@ -13,7 +13,7 @@ namespace quorate::blackbox {
 inline std::string free_beacon() {
     sockaddr_in address{};
     address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_addr.s_addr = htonl(0x7FFFFFFF);  // 127.255.255.255, which beacons bind
     socklen_t size = sizeof address;
     const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bind(fd, reinterpret_cast<sockaddr*>(&address), size);

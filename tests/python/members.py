@@ -30,7 +30,8 @@ MALLOC_IS_FORK_SAFE = not hasattr(ctypes.CDLL(None), "__asan_init")
 def free_beacon() -> str:
     """Returns a loopback beacon address that no other test uses."""
     with socket.socket(type=socket.SOCK_DGRAM) as probe:
-        probe.bind(("127.0.0.1", 0))
+        # Beacons bind the broadcast address, so a port that is free on 127.0.0.1 may still be another test's.
+        probe.bind(("127.255.255.255", 0))
         return f"127.255.255.255:{probe.getsockname()[1]}"
 
 

@@ -17,7 +17,7 @@ namespace {
 
 std::string free_udp_port(int family = AF_INET) {
     const Fd fd(socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-    const auto any = *numeric_address({family == AF_INET ? "127.0.0.1" : "::1", 0});
+    const auto any = *numeric_address({family == AF_INET ? "127.255.255.255" : "::1", 0});
     bind(fd.get(), any.get(), any.length);
     return std::to_string(port_of(fd));
 }
