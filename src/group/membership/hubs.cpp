@@ -64,7 +64,7 @@ int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers) {
     std::vector<wire::Contact> contacts;
     std::optional<wire::Contact> holder;
-    auto highest = importance_of({}, {});
+    decltype(importance_of({}, {})) highest{};
     for (const auto& [id, peer] : peers.all()) {
         if (!answers(context, peers, peer)) continue;
         if (contacts.size() < hubs_in_discovery && peer.intro.role == Role::member &&
