@@ -31,6 +31,7 @@ def test_the_ready_member_gets_the_lease_and_alone_submits_as_leader(plant):
     standby, active = (quorate.Replicated(group, "table", Table()) for group in (anna, bert))
     plant.until(lambda: bert.am_leader() and standby.is_current() and active.is_current())
     plant.until(lambda: [each.metrics().program_state for each in (anna, bert)] == ["failed", "active"])
+    plant.until(lambda: anna.leader() == bert.id())  # during an election, the error would be no_leader
 
     with pytest.raises(quorate.Error) as refused:
         anna.wait(standby.submit_as_leader("alarm=off"))
