@@ -3,10 +3,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from network import Network
+from network import Network, enter_own_network
 from pair import Pair
 from plant import Plant
 from proxy import Nginx
+
+
+def pytest_configure() -> None:
+    enter_own_network()  # tests/own_network.cpp gives the reason
 
 
 @pytest.fixture

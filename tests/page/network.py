@@ -38,15 +38,23 @@ class Host:
         return int(counters[0]) + int(counters[8])
 
 
+def enter_own_network() -> bool:
+    """Moves the calling thread into a new network namespace. Returns false if that is not permitted."""
+    if subprocess.run("unshare --net ip link add type veth", shell=True, capture_output=True).returncode != 0:
+        return False
+    assert LIBC.unshare(CLONE_NEWNET) == 0
+    ip("link set lo up")
+    return True
+
+
 class Network:
     """Moves the calling thread, and so the processes that it starts, onto the router until end() is called."""
 
     def __init__(self) -> None:
-        if subprocess.run("unshare --net ip link add type veth", shell=True, capture_output=True).returncode != 0:
-            pytest.skip("needs root and iproute2")
         self.former = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        assert LIBC.unshare(CLONE_NEWNET) == 0
-        ip("link set lo up")
+        if not enter_own_network():
+            os.close(self.former)
+            pytest.skip("needs root and iproute2")
         self.left, self.right = Host(1), Host(2)
         self.forward(True)
 
