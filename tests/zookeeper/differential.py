@@ -12,19 +12,19 @@ from wire import access, data, flag, listed, long_number, number
 
 NAMES = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/z", "/b/z/2", "/c"]
 ANN = [(31, "digest", "ann:kd8"), (1, "world", "anyone")]
-WATCHED = "/a"  # gets only a recursive watch, because in ZooKeeper 3.8 any other watch would replace it
+WATCHED = "/a"  # with ZooKeeper 3.8, it gets only a recursive watch, because any other watch would replace that
 CALLERS = 3
-KNOWN = {
-    (-102, -101),  # deleting a missing node without permission: both errors apply
-    (0, -121),  # in ZooKeeper 3.8, checkWatches also finds the watches of other clients
-}
+# Pairs of Apache's error and ours that count as equal.
+KNOWN = {(-102, -101)}  # deleting a missing node without permission: both errors apply
+KNOWN_IN_3_8 = KNOWN | {(0, -121)}  # checkWatches also finds the watches of other clients
 
 
 class Script:
     """Generates random requests."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, is_3_8):
         self.random = random.Random(seed)
+        self.is_3_8 = is_3_8
         self.operations_of = {}  # maps the body of each multi to its opcodes
 
     def path(self):
@@ -106,7 +106,7 @@ class Script:
         w = wire
         if operation in (w.EXISTS, w.GET_DATA, w.GET_CHILDREN, w.GET_CHILDREN2):
             path = self.path()
-            return data(path) + flag(path != WATCHED and self.random.random() < 0.5)
+            return data(path) + flag(not (self.is_3_8 and path == WATCHED) and self.random.random() < 0.5)
         if operation in (w.GET_ACL, w.SYNC, w.ALL_CHILDREN):
             return data(self.path())
         if operation == w.GET_EPHEMERALS:
@@ -119,6 +119,10 @@ class Script:
             return self.reads()
         if operation == w.WHO_AM_I:
             return b""
+        if operation in (w.CHECK_WATCHES, w.REMOVE_WATCHES) and not self.is_3_8:
+            return data(self.path()) + number(self.random.randint(1, 5))
+        if operation == w.ADD_WATCH and not self.is_3_8:
+            return data(self.path()) + number(self.random.randint(0, 1))
         if operation in (w.CHECK_WATCHES, w.REMOVE_WATCHES):
             # In ZooKeeper 3.8, the types 1 and 2 also match one half of a recursive watch.
             path, kind = self.path(), self.random.choice([1, 2, 3])
@@ -157,8 +161,9 @@ class Side:
 class Comparison:
     """Compares responses. The servers' zxids differ, but each of Apache's must always map to the same one of ours."""
 
-    def __init__(self, theirs, mine):
+    def __init__(self, theirs, mine, known):
         self.sides = theirs, mine
+        self.known = known
         self.changes = {}
 
     def same(self, a, b, name=None):
@@ -172,7 +177,7 @@ class Comparison:
             return self.sides[0].sessions.get(a) == self.sides[1].sessions.get(b)
         if name in ("ctime", "mtime"):
             return (a > 0) == (b > 0) and abs(a - b) < 60_000
-        return name == "zxid" or a == b or (name == "err" and (a, b) in KNOWN)
+        return name == "zxid" or a == b or (name == "err" and (a, b) in self.known)
 
 
 def show(a, b):
@@ -201,11 +206,11 @@ def unreadable_paths(events, theirs, mine):
 
 
 def run(seed, count):
-    script = Script(seed)
     differences = 0
     with Apaches() as apaches, Ours() as ours:
+        script = Script(seed, "version: 3.8." in wire.word(apaches.port, "srvr"))
         theirs, mine = Side(apaches.port), Side(ours.port)
-        comparison = Comparison(theirs, mine)
+        comparison = Comparison(theirs, mine, KNOWN_IN_3_8 if script.is_3_8 else KNOWN)
         for i in range(count):
             who = script.random.randrange(CALLERS)
             batch = script.batch()
@@ -215,7 +220,7 @@ def run(seed, count):
                 batch = [(wire.AUTH, number(0) + data("digest") + data("ann:secret"))]
             expected, got = theirs.ask(who, batch), mine.ask(who, batch)
             for request, a, b in zip(batch, expected, got):
-                if request[0] == wire.MULTI and b:
+                if request[0] == wire.MULTI and b and script.is_3_8:
                     remove_create2_stats(script.operations_of[request[1]], b)
                 if request[0] == wire.EXISTS and a and b and (a["err"], b["err"]) == (0, -102):
                     # exists() needs read permission on our server, as on Apache's since 3.8.4.

@@ -16,9 +16,10 @@ import time
 
 import wire
 
-# The directories searched for jar files: Debian's, plus any in the environment variable JARS.
-JARS = ["/usr/share/java", *os.environ.get("JARS", "").split(":")]
-NEEDED = ("zookeeper zookeeper-jute slf4j-api slf4j-nop netty-all metrics-core snappy-java commons-cli "
+# The directories searched for jar files: those in the environment variable JARS, and then Debian's.
+JARS = [*filter(None, os.environ.get("JARS", "").split(":")), "/usr/share/java"]
+# zookeeper-jute comes first, because the manifest of Debian's zookeeper.jar names the installed version of it.
+NEEDED = ("zookeeper-jute zookeeper slf4j-api slf4j-nop netty-all metrics-core snappy-java commons-cli "
           "jackson-databind jackson-core jackson-annotations commons-io commons-lang3")
 SUPER = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="  # the digest of user "super" with password "test"
 SKIPPED = 77
