@@ -7,8 +7,8 @@ from members import MALLOC_IS_FORK_SAFE, Plant, enter_own_network
 
 
 def pytest_configure(config):
-    # Members keep dialling the ports of peers that have exited. On a shared loopback, the kernel may give such a port to a
-    # member of a parallel test, which then joins the wrong test's group.
+    # Members keep dialling the ports of peers that have exited. On a shared loopback, the kernel may give such a port
+    # to a member of a parallel test, which then joins the wrong test's group.
     enter_own_network()
     config.addinivalue_line("markers", "forks: the test forks while a member runs; skipped under AddressSanitizer")
 
