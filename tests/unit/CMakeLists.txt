@@ -21,6 +21,7 @@ endif()
 target_sources(unit_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/sim/world/plain_registry.cpp)
 target_sources(unit_storage PRIVATE ${PROJECT_SOURCE_DIR}/src/testing/sim/cut_folder.cpp)
 if(CMAKE_CROSSCOMPILING_EMULATOR)
+  target_compile_definitions(unit_observe PRIVATE QUORATE_EMULATED)
   target_compile_definitions(unit_storage PRIVATE QUORATE_EMULATED)
 endif()
 # One test counts allocations, with the counter from integration/steady.

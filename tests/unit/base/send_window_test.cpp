@@ -16,7 +16,7 @@ struct WindowedLink {
         const std::uint64_t before = window.delivered_bytes();
         for (const Nanos end = now + time; now < end;) {
             while (const std::size_t bytes = window.next_piece(now, limits)) {
-                busy_until = std::max(busy_until, now) + Nanos(bytes * 1'000'000'000 / rate);
+                busy_until = std::max(busy_until, now) + Nanos(1s) * bytes / rate;
                 longest = std::max(longest, busy_until - now);
                 window.sent(now, offset += bytes, bytes);
                 acknowledgements.emplace_back(busy_until + round_trip, offset);

@@ -86,6 +86,8 @@ TEST(LogToStderr, WritesOneLineEachWhateverIsInIt) {
 TEST(LogToStderr, AForkedChildWritesOnlyThroughItsOwnSink) {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     GTEST_SKIP() << "the child allocates and starts a thread";
+#elif defined(QUORATE_EMULATED)
+    GTEST_SKIP() << "qemu 7.2 aborts if the child of a multithreaded process starts a thread";
 #endif
     CapturedStderr captured;
     LogSink inherited = log_to_stderr();
