@@ -15,7 +15,8 @@ constexpr Nanos transfer_idle_time = std::chrono::seconds(1);
 /// Returns the smallest window. If copies of a piece queue behind each other on a slow link, the
 /// lease matters more than the share of the headers.
 std::size_t min_window_bytes(const SendWindow::Limits& limits) {
-    return min_piece_bytes / std::clamp<std::size_t>(limits.copies, 1, 4);
+    return std::max(min_piece_bytes / std::max<std::size_t>(limits.copies, 1),
+                    SendWindow::smallest_piece_bytes);
 }
 }  // namespace
 

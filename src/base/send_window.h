@@ -34,6 +34,9 @@ constexpr Nanos retry_timeout(Nanos least, Nanos delivery_time) {
 
 class SendWindow {
 public:
+    /// The smallest window, and so the smallest piece unless the limits are lower.
+    static constexpr std::size_t smallest_piece_bytes = 512;
+
     struct Limits {
         Nanos delay{};  ///< how much longer than the fastest piece a piece may take
         std::size_t max_piece_bytes = 0;

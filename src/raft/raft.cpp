@@ -11,12 +11,11 @@ namespace quorate::raft {
 
 namespace {
 
-/// Returns whether `entries` are at least as large as the smallest piece of a base::SendWindow,
-/// which is that of an upload to four or more followers.
+/// Returns whether `entries` are large enough to be a piece of an upload.
 bool is_bulk_data(const Entries& entries) {
     std::size_t bytes = 0;
     for (const Entry& entry : entries) bytes += entry.data.size();
-    return bytes >= 512;
+    return bytes >= base::SendWindow::smallest_piece_bytes;
 }
 
 void check_usable(const Options& options) {
