@@ -373,6 +373,11 @@ TEST(Seeds, AnAnswerMayPrecedeTheReportOfEventsDroppedUnderANewId) {
     expect_packet_seeds_pass({1799900272}, default_dimensions);
 }
 
+TEST(Seeds, AVoteBesideBulkDataPassesAfterLeadershipHasReturnedToAHungMember) {
+    const Verdict verdict = run_seed(1799950858, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

@@ -142,6 +142,12 @@ bool BusyComponents::hang_the_holder() {
     if (!world_.run_until(15s + 20 * profile.slowest_timing().election_max, is_replaced))
         broken("a hung leader hands over", "no other member holds the lease:" + world_.describe());
     if (Process* process = world_.find(hung)) world_.set_reading(*process, true);
+    // If the former holder has a higher priority, leadership returns to it. The leader refuses
+    // requests during that transfer, so the next phase must not begin before it.
+    world_.run_until(4 * profile.slowest_timing().election_max, [&] {
+        Process* process = world_.find(hung);
+        return process != nullptr && process->am_leader();
+    });
     return true;
 }
 
