@@ -105,17 +105,19 @@ def test_fits_small_and_large_screens_and_has_enough_contrast_in_both_themes(bro
     page.is_well(3)
     ada.ask("create --parents /feeder/setpoint " + "9" * 300)
     ada.ask("request-vote consensus 9000 " + "open" * 100)
-    ada.ask("request-action consensus 900 1000 close breaker 7")
+    ada.ask("request-action consensus 1900 2000 close breaker 7")
     browser.driver.get(page.url)
     page.shows(lambda data: [each["fate"] for action in data["actions"] for each in action["members"]] == ["done"] * 3)
-    # The members that are killed lose this action, and their warnings make the banner tall.
-    ada.ask("request-action consensus 900 600000 open breaker 8")
+    # The killed members lose this action, and ada misses it once she is alone. Those warnings make the banner tall.
+    ada.ask("request-action consensus 9000 600000 open breaker 8")
     page.shows(lambda data: len(data["actions"]) == 2 and all(len(each["members"]) == 3 for each in data["actions"]))
     browser.shows("#actions", "open breaker 8")
     for state, victim in {"well": None, "short": bob, "down": cleo}.items():
         if victim:
             plant.kill(victim.name)
             browser.shows("#headline", "Needs attention" if victim is bob else "No quorum")
+        if victim is cleo:
+            browser.shows("#problems", "lost the timed action")
         for _ in range(2):
             browser.run("document.getElementById('theme').click()")
             theme = browser.run("return document.documentElement.dataset.theme")
