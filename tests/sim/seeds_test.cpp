@@ -373,7 +373,7 @@ TEST(Seeds, AnAnswerMayPrecedeTheReportOfEventsDroppedUnderANewId) {
     expect_packet_seeds_pass({1799900272}, default_dimensions);
 }
 
-TEST(Seeds, AVoteBesideBulkDataPassesAfterLeadershipHasReturnedToAHungMember) {
+TEST(Seeds, AVoteBesideBulkDataPassesAfterLeadershipHasReturnedToARecoveredMember) {
     const Verdict verdict = run_seed(1799950858, {.dimensions = default_dimensions});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "group/lease/component_watch.h"
+
 namespace quorate::sim {
 
 using namespace std::chrono_literals;
@@ -142,9 +144,10 @@ bool BusyComponents::hang_the_holder() {
     if (!world_.run_until(15s + 20 * profile.slowest_timing().election_max, is_replaced))
         broken("a hung leader hands over", "no other member holds the lease:" + world_.describe());
     if (Process* process = world_.find(hung)) world_.set_reading(*process, true);
-    // If the former holder has a higher priority, leadership returns to it. The leader refuses
-    // requests during that transfer, so the next phase must not begin before it.
-    world_.run_until(4 * profile.slowest_timing().election_max, [&] {
+    // If the former holder has a higher priority, leadership returns to it, possibly only once its
+    // component has been responsive for hung_after. The leader refuses requests during that
+    // transfer, so the next phase must wait until the transfer ends.
+    world_.run_until(group::hung_after + 4 * profile.slowest_timing().election_max, [&] {
         Process* process = world_.find(hung);
         return process != nullptr && process->am_leader();
     });
