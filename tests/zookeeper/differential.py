@@ -208,7 +208,9 @@ def unreadable_paths(events, theirs, mine):
 def run(seed, count):
     differences = 0
     with Apaches() as apaches, Ours() as ours:
-        script = Script(seed, "version: 3.8." in wire.word(apaches.port, "srvr"))
+        version = wire.word(apaches.port, "srvr").partition("\n")[0]
+        print(version)
+        script = Script(seed, "version: 3.8." in version)
         theirs, mine = Side(apaches.port), Side(ours.port)
         comparison = Comparison(theirs, mine, KNOWN_IN_3_8 if script.is_3_8 else KNOWN)
         for i in range(count):
@@ -222,7 +224,7 @@ def run(seed, count):
             for request, a, b in zip(batch, expected, got):
                 if request[0] == wire.MULTI and b and script.is_3_8:
                     remove_create2_stats(script.operations_of[request[1]], b)
-                if request[0] == wire.EXISTS and a and b and (a["err"], b["err"]) == (0, -102):
+                if script.is_3_8 and request[0] == wire.EXISTS and a and b and (a["err"], b["err"]) == (0, -102):
                     # exists() needs read permission on our server, as on Apache's since 3.8.4.
                     unwatched = wire.Reader(request[1]).data()
                     for side in (theirs, mine) if unwatched != WATCHED.encode() else ():
