@@ -304,7 +304,7 @@ TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_rescheduled_after
     const std::string text(60'000, 'x');
     for (std::ofstream file(ballast); file << text << std::flush;) {
     }
-    // Send no more than it takes, because the disk must be full before the action is due.
+    // Stop sending once the disk is full, which must happen before the action is due.
     for (int i = 0; i < 300 && !members_[2]->process.await_error("the disk is full", {}); ++i)
         say(*members_[0], text);
     ASSERT_TRUE(members_[2]->process.await_error("the disk is full"));
