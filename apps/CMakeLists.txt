@@ -4,12 +4,6 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/apps/page/[^/]*$")
 list(APPEND sources page/page_command.cpp)
 
-# This code parses options and formats output; the hot paths are in the library. -O1 shortens a user's first build.
-# A level that the user has chosen takes precedence.
-if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG" AND NOT CMAKE_CXX_FLAGS MATCHES "-O")
-  add_compile_options($<$<CONFIG:Release>:-O1>)
-endif()
-
 include(reading.cmake)
 list(REMOVE_ITEM sources ${reading})
 
@@ -28,6 +22,10 @@ set_target_properties(quorate_bench_cli PROPERTIES OUTPUT_NAME quorate-bench)
 target_link_libraries(quorate_bench_cli PRIVATE quorate_bench quorate_apps quorate_flags)
 add_dependencies(quorate_bench_cli quorate_cli)
 
+# This code parses options and formats output; the hot paths are in the library. A lower level would slow the library too,
+# because the linker keeps the first copy of each template instance, which is this code's.
+quorate_optimize(-O1 quorate_reading quorate_live_page quorate_apps quorate_cli quorate_bench_cli)
+
 # The manual pages and the bash completion script are generated from the subcommand tables by a program that runs during
 # the build. They are skipped in a cross build that has no emulator to run that program.
 if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
@@ -35,6 +33,7 @@ if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
 endif()
 add_executable(quorate_pages manual_pages/main.cpp)
 target_link_libraries(quorate_pages PRIVATE quorate_apps quorate_flags)
+quorate_optimize(-O1 quorate_pages)
 set(pages ${PROJECT_BINARY_DIR}/pages)
 set(quorate_pages ${pages} PARENT_SCOPE)
 add_custom_command(OUTPUT ${pages}/quorate

@@ -6,6 +6,8 @@ file(GLOB processes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bare/*.cpp ${C
 add_library(quorate_bench STATIC ${measurements} ${processes})
 # The benchmark files reuse the names of file-local constants, so they cannot share a unity build.
 set_source_files_properties(${measurements} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_precompile_headers(quorate_bench PRIVATE <algorithm> <chrono> <filesystem> <functional> <map> <memory> <optional>
+                          <sstream> <thread> <variant> <vector>)
 
 # The features benchmark, in a unity build of its own.
 file(GLOB feature_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/features/*.cpp)

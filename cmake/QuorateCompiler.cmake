@@ -90,12 +90,21 @@ endif()
 
 configure_file(${PROJECT_SOURCE_DIR}/include/quorate/version.h.in ${PROJECT_BINARY_DIR}/include/quorate/version.h @ONLY)
 
+include(GNUInstallDirs)
 # quorate_public_headers(TARGET SCOPE) adds the include paths for <quorate/...> and the C++20 requirement to TARGET.
 function(quorate_public_headers target scope)
   target_include_directories(${target} ${scope} $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
                                                 $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>
-                                                $<INSTALL_INTERFACE:include>)
+                                                $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_compile_features(${target} ${scope} cxx_std_20)
+endfunction()
+
+# quorate_optimize(LEVEL TARGET...) shortens a release build by compiling targets that have no hot path at LEVEL. A level
+# that the user has chosen takes precedence.
+function(quorate_optimize level)
+  if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG" AND NOT CMAKE_CXX_FLAGS MATCHES "-O")
+    set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:${level}>)
+  endif()
 endfunction()
 
 # quorate_module(NAME [FOLDER PATH] DEPENDS...) builds the library quorate_NAME from all *.cpp below src/NAME or

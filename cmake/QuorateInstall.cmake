@@ -1,7 +1,6 @@
 # Install rules for the libraries, the public headers, the executable (if it was built), and the package files for
 # find_package(quorate) and pkg-config. tests/install builds programs against the installed files.
 include(CMakePackageConfigHelpers)
-include(GNUInstallDirs)
 
 # quorate_describe_libraries(FOLDER KIND LIBDIR PREFIX) writes the CMake and pkg-config package files for the libraries
 # in LIBDIR to FOLDER. KIND is static or shared. PREFIX is the value of `prefix` in quorate.pc.
@@ -19,7 +18,7 @@ function(quorate_describe_libraries folder kind libdir prefix)
       string(APPEND needs " libcrypto")
       set(quorate_crypto "\"QUORATE_CRYPTO libcrypto\"")
     endif()
-    string(JOIN " " observe_libraries -lquorate_observe -lquorate_http ${QUORATE_ZLIB_LDFLAGS})
+    string(JOIN " " observe_libraries -lquorate_observe -lquorate_health -lquorate_http ${QUORATE_ZLIB_LDFLAGS})
     set(ensemble_libraries "-lquorate_ensemble -lzookeeper_mt")
   else()
     set(quorate_static FALSE)
@@ -28,6 +27,9 @@ function(quorate_describe_libraries folder kind libdir prefix)
     set(observe_libraries -lquorate_observe)
     set(ensemble_libraries -lquorate_ensemble)
   endif()
+  # cmake_path(APPEND) keeps a directory that is absolute.
+  cmake_path(APPEND pc_libdir "\${prefix}" ${libdir})
+  cmake_path(APPEND pc_includedir "\${prefix}" ${CMAKE_INSTALL_INCLUDEDIR})
   configure_package_config_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorateConfig.cmake.in ${folder}/quorateConfig.cmake
                                 INSTALL_DESTINATION ${libdir}/cmake/quorate)
   # Like the soname, the package is compatible only within one minor version.
@@ -60,15 +62,20 @@ if(TARGET quorate_on_ensembles)
 endif()
 set(kind shared)
 if(NOT BUILD_SHARED_LIBS)
-  set(modules ${quorate_modules} http observe testing ${ensemble})
+  set(modules ${quorate_modules} health http observe testing ${ensemble})
   list(TRANSFORM modules PREPEND quorate_)
   list(APPEND libraries ${modules})
   set(kind static)
 endif()
 # Make the prefix relative to the location of the .pc file, because the prefix may be chosen at install time.
-file(RELATIVE_PATH upwards /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
+# That file does not move with the prefix if its directory is absolute.
+set(pc_prefix ${CMAKE_INSTALL_PREFIX})
+if(NOT IS_ABSOLUTE ${CMAKE_INSTALL_LIBDIR})
+  file(RELATIVE_PATH upwards /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
+  set(pc_prefix "\${pcfiledir}/${upwards}")
+endif()
 set(described ${PROJECT_BINARY_DIR}/${kind})
-quorate_describe_libraries(${described} ${kind} ${CMAKE_INSTALL_LIBDIR} "\${pcfiledir}/${upwards}")
+quorate_describe_libraries(${described} ${kind} ${CMAKE_INSTALL_LIBDIR} "${pc_prefix}")
 
 # Building this target builds everything that `cmake --install` needs.
 add_custom_target(quorate_to_install)
@@ -119,7 +126,8 @@ if(TARGET quorate_python)
   set(QUORATE_INSTALL_PYTHONDIR lib/python${Python3_VERSION_MAJOR}.${Python3_VERSION_MINOR}/${packages} CACHE STRING
       "Install directory of the Python package, relative to the prefix")
   if(BUILD_SHARED_LIBS)
-    file(RELATIVE_PATH to_libraries /prefix/${QUORATE_INSTALL_PYTHONDIR}/quorate /prefix/${CMAKE_INSTALL_LIBDIR})
+    cmake_path(APPEND CMAKE_INSTALL_PREFIX ${QUORATE_INSTALL_PYTHONDIR} quorate OUTPUT_VARIABLE package_dir)
+    file(RELATIVE_PATH to_libraries ${package_dir} ${CMAKE_INSTALL_FULL_LIBDIR})
     set_target_properties(quorate_python PROPERTIES INSTALL_RPATH $ORIGIN/${to_libraries})
   endif()
   quorate_install_python(${QUORATE_INSTALL_PYTHONDIR})

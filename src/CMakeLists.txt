@@ -39,18 +39,24 @@ quorate_module(recipes)
 target_link_libraries(quorate_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 quorate_module(http)
 target_link_libraries(quorate_http PRIVATE Threads::Threads)
+quorate_module(health quorate_standby)
 quorate_module(observe quorate_group)
-target_link_libraries(quorate_observe PRIVATE quorate_http PkgConfig::QUORATE_ZMQ ${QUORATE_ZLIB_LDFLAGS})
+target_link_libraries(quorate_observe PRIVATE quorate_health quorate_http PkgConfig::QUORATE_ZMQ ${QUORATE_ZLIB_LDFLAGS})
 if(QUORATE_ZLIB_FOUND)
   target_include_directories(quorate_observe SYSTEM PRIVATE ${QUORATE_ZLIB_INCLUDE_DIRS})
   target_compile_definitions(quorate_observe PRIVATE QUORATE_HAS_ZLIB=1)
 endif()
-# The code that copies trees between ZooKeeper ensembles is part of quorate_observe. It is excluded from the unity
-# build, so that it is linked only into programs that use it.
+# The code that copies trees between ZooKeeper ensembles is part of quorate_observe. It is a unit of its own, so
+# that it is linked only into programs that use it.
 file(GLOB copying CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/zookeeper/copying/*.cpp)
-set_source_files_properties(${copying} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+get_target_property(observing quorate_observe SOURCES)
+set_source_files_properties(${observing} PROPERTIES UNITY_GROUP observing)
+set_source_files_properties(${copying} PROPERTIES UNITY_GROUP copying)
+set_target_properties(quorate_observe PROPERTIES UNITY_BUILD_MODE GROUP)
 target_sources(quorate_observe PRIVATE ${copying})
 target_link_libraries(quorate_observe PRIVATE quorate_zookeeper)
+# These modules format status reports, or wait for a remote server.
+quorate_optimize(-O1 quorate_standby quorate_http quorate_observe)
 # The registry backend for a ZooKeeper ensemble is a separate library, built only if Apache's C client is installed.
 if(NOT PROJECT_IS_TOP_LEVEL)
   set(quorate_uncached NO_CACHE)  # a parent project may use the same names
@@ -113,7 +119,8 @@ if(QUORATE_BUILD_C)
   add_library(quorate::c ALIAS quorate_c_shared)
   target_link_libraries(quorate_c_shared PRIVATE quorate_observe $<BUILD_INTERFACE:quorate_flags>)
   target_include_directories(quorate_c_shared INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
-                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include> $<INSTALL_INTERFACE:include>)
+                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>
+                             $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   set(exports ${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
   # nodelete: a host name lookup may still be running on its thread when the program calls dlclose().
   # now: lazy binding would run the dynamic linker inside a control loop.

@@ -20,7 +20,7 @@ function(quorate_shared_libraries library observe testing)
   add_library(${observe} SHARED)
   target_sources(${observe} PRIVATE $<TARGET_OBJECTS:quorate_observe>)
   target_link_libraries(${observe} PUBLIC ${library}
-                                   PRIVATE quorate_net quorate_zookeeper quorate_http PkgConfig::QUORATE_ZMQ
+                                   PRIVATE quorate_net quorate_zookeeper quorate_health quorate_http PkgConfig::QUORATE_ZMQ
                                            ${QUORATE_ZLIB_LDFLAGS})
   target_link_options(${observe} PRIVATE -Wl,--exclude-libs,ALL)
 

@@ -1,8 +1,6 @@
 include(GoogleTest)
-# Without these two options, ccache caches nothing that uses a precompiled header. No test uses __DATE__ or __TIME__.
-if(CMAKE_CXX_COMPILER_LAUNCHER MATCHES "ccache$")
-  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros)
-endif()
+# Tests change often and reuse file-local names, so their units are smaller than the product's.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 # Test code only compares and waits, so its compile time matters more than its speed. The code under test is built as
 # the preset specifies.
 add_library(test_flags INTERFACE)
@@ -31,7 +29,7 @@ target_precompile_headers(test_headers PRIVATE <gtest/gtest.h> <algorithm> <chro
 # quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL] [SLOTS N] [BUSY PATTERNS…]): a GoogleTest program whose tests ctest
 # runs one by one.
 # SERIAL: no other test runs at the same time. SLOTS: each test's share of the six slots of script/test: 1 (the default)
-# for a test that mostly waits, 3 for one that occupies a core. Plain script/test skips labels that end in .slow.
+# for a test that mostly waits, 3 for one that occupies a core. QUORATE_SLOW_TESTS=OFF omits labels that end in .slow.
 # BUSY: GoogleTest filter patterns for the tests that occupy a core, in a program whose other tests mostly wait.
 function(quorate_test name)
   cmake_parse_arguments(arg "SERIAL" "TIMEOUT;SLOTS" "SOURCES;LINK;LABELS;BUSY" ${ARGN})

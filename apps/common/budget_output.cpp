@@ -4,16 +4,17 @@
 
 namespace quorate::apps {
 
-nlohmann::ordered_json describe_budgets(const std::vector<BudgetStatus>& budgets) {
+nlohmann::ordered_json describe_budgets(const InspectedStatus& inspected) {
     auto all = nlohmann::ordered_json::array();
-    for (const BudgetStatus& budget : budgets) {
+    for (const BudgetStatus& budget : inspected.budgets) {
         auto holders = nlohmann::ordered_json::array();
-        for (const HolderStatus& holder : budget.holders) {
+        for (const health::Holder& holder : health::holders_of(budget, inspected.status)) {
             holders.push_back({{"name", holder.name},
                                {"want", holder.want},
                                {"share", holder.share},
                                {"hung", holder.hung},
-                               {"gone", holder.gone}});
+                               {"gone", holder.gone},
+                               {"silent", holder.silent}});
             if (!holder.problem.empty()) holders.back()["problem"] = holder.problem;
         }
         all.push_back({{"path", budget.path},
@@ -39,12 +40,12 @@ std::string readable_budget(const BudgetStatus& budget) {
     return text;
 }
 
-std::string readable_holder(const HolderStatus& holder) {
+std::string readable_holder(const health::Holder& holder) {
     if (!holder.problem.empty()) return holder.name + ": gets nothing: " + holder.problem;
     const std::string text = holder.name + ": share " + std::to_string(holder.share) + ", wants " +
                              std::to_string(holder.want);
-    if (holder.gone) return text + ", gone";
-    return holder.hung ? text + ", hung" : text;
+    if (holder.hung) return text + ", hung";
+    return text + (holder.silent ? ", silent" : holder.gone ? ", gone" : "");
 }
 
 }  // namespace quorate::apps

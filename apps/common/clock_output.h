@@ -9,15 +9,6 @@
 
 namespace quorate::apps {
 
-/// Returns whether to warn about the offset of the member's wall clock from the voters' median. The
-/// threshold is half the default tolerance of timed actions, so that the warning comes before they
-/// fail. Keep it equal to the threshold of the Prometheus alert QuorateClockOffset.
-inline bool is_clock_off(const GroupStatus& status) {
-    return status.clock_offset &&
-           std::chrono::abs(*status.clock_offset) - status.clock_offset_error >
-               ActionOptions{}.tolerance / 2;
-}
-
 /// Returns a text such as "+0.25 ± 0.10 ms". `status.clock_offset` must be set.
 inline std::string readable_clock_offset(const GroupStatus& status) {
     using Milliseconds = std::chrono::duration<double, std::milli>;

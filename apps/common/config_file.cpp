@@ -1,7 +1,6 @@
 #include "apps/common/config_file.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -13,6 +12,7 @@
 #include "apps/common/option_words.h"
 #include "apps/common/shell_syntax.h"
 #include "quorate/spec.h"
+#include "support/option_text.h"
 #include "support/trim.h"
 
 namespace quorate::apps {
@@ -34,15 +34,6 @@ std::string value_of(const std::string& option, const std::string& value) {
 constexpr std::size_t most_bytes = 1 << 20;
 
 using support::trimmed;
-
-/// `--Max_Voters` is `max-voters`.
-std::string plain_name(const std::string& written) {
-    std::string name = written.starts_with("--") ? written.substr(2) : written;
-    for (char& c : name) {
-        c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    }
-    return name;
-}
 
 /// What a process has once, however many groups it is in.
 bool is_of_process(const std::string& name) {
@@ -110,7 +101,8 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
     const auto before = std::find_if(lines_.begin(), lines_.end(), [&](const Line& each) {
         return each.section == section_ && each.name == read.name;
     });
-    if (before != lines_.end() && read.name != "seed" && read.name != "also-advertise") {
+    const support::Option* row = support::find_option(read.name);
+    if (before != lines_.end() && (row == nullptr || !row->holds<std::vector<std::string>>())) {
         refuse(number, read.name + " is already set on line " + std::to_string(before->number) +
                            ": remove one of the two lines");
     }
@@ -164,9 +156,8 @@ bool ConfigFile::says_the_same(const ConfigFile& other) const {
     const auto options_in = [](const ConfigFile& file) {
         std::multiset<std::pair<std::string, std::string>> options;
         for (const Line& line : file.lines_) {
-            const bool of_timing = line.name == "profile" || line.name == "heartbeat-ms" ||
-                                   line.name.starts_with("election-") ||
-                                   line.name == "peer-timeout-ms";
+            const support::Option* row = support::find_option(line.name);
+            const bool of_timing = row != nullptr && row->field.path.starts_with("spec->timing");
             if (!is_of_process(line.name) && !of_timing) options.emplace(line.name, line.value);
         }
         return options;
@@ -175,7 +166,7 @@ bool ConfigFile::says_the_same(const ConfigFile& other) const {
 }
 
 std::string ConfigFile::read_name(std::size_t number, const std::string& written) const {
-    const std::string name = plain_name(written);
+    const std::string name = support::plain_option_name(written);
     if (name == "config" || name == "help") {
         refuse(number, quoted(written) +
                            " is allowed only on the command line, not in a configuration file");

@@ -1,11 +1,11 @@
 #include "apps/common/event_output.h"
 
 #include <algorithm>
-#include <ctime>
 
 #include "apps/common/encoding.h"
 #include "apps/common/level_output.h"
 #include "apps/common/option_words.h"
+#include "apps/common/wall_time.h"
 #include "support/base64.h"
 #include "support/safe_text.h"
 
@@ -227,17 +227,6 @@ std::int64_t monotonic_ns() {
     return Duration(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
-std::string wall_time() {
-    timespec time{};
-    clock_gettime(CLOCK_REALTIME, &time);
-    tm local{};
-    localtime_r(&time.tv_sec, &local);
-    char text[32];
-    const std::size_t length = std::strftime(text, sizeof text, "%H:%M:%S", &local);
-    std::snprintf(text + length, sizeof text - length, ".%06ld", time.tv_nsec / 1000);
-    return text;
-}
-
 /// Invalid UTF-8 where there should be none (a name) is replaced: a line must come out whatever
 /// comes.
 std::string dump(const Json& json) {
@@ -400,7 +389,9 @@ std::string format_line(Style style, const std::string& group, const Json& descr
     // Where the line has the name already, it is not said twice.
     const std::vector<MemberInfo> nobody;
     const Reader reader(described.contains("name") ? nobody : members);
-    std::string line = wall_time() + ' ' + described["event"].get<std::string>();
+    const Duration now = std::chrono::system_clock::now().time_since_epoch();
+    std::string line =
+        wall_time(now.count(), 6, false) + ' ' + described["event"].get<std::string>();
     for (const auto& [field, value] : described.items()) {
         if (field != "event") line += "  " + field + ' ' + reader.read(field, value);
     }

@@ -2,78 +2,58 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <string_view>
 
+#include "support/option_text.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
 
 namespace {
 
-struct Name {
-    std::string_view in_library;
-    std::string_view here;
-};
-/// Maps each C++ option name to the name that the user knows. Replacements are applied in this
-/// order, so a name must come before any name that is its prefix.
-constexpr Name names[] = {
-    {"CoordinatorOptions::component", "--name"},
-    {"CoordinatorOptions::data_dir", "--data-dir"},
-    {"GroupSpec::kind", "--kind"},
-    {"GroupSpec::size", "--size"},
-    {"GroupSpec::pair", "--pair"},
-    {"GroupSpec::max_voters", "--max-voters"},
-    {"GroupSpec::durable", "--data-dir"},
-    {"GroupSpec::refound_after", "--refound-after-ms"},
-    {"Kind::coordinated", "--kind coordinated"},
-    {"Role::witness", "--role witness"},
-    {"Timing::heartbeat", "--heartbeat-ms"},
-    {"Timing::election_min", "--election-min-ms"},
-    {"Timing::election_max", "--election-max-ms"},
-    {"Timing::peer_timeout", "--peer-timeout-ms"},
-    {"MemberOptions::tie_breaker", "--tie-breaker"},
-    {"MemberOptions::application", "--application"},
-    {"MemberOptions::listen", "--listen"},
-    {"MemberOptions::advertise", "--advertise"},
-    {"MemberOptions::also_advertise", "--also-advertise"},
-    {"MemberOptions::dscp", "--dscp"},
-    {"MemberOptions::seeds", "--seed"},
-    {"MemberOptions::beacon_interface", "--beacon-interface"},
-    {"MemberOptions::beacon_hops", "--beacon-hops"},
-    {"MemberOptions::beacon", "--beacon"},
-    {"MemberOptions::clock_error", "--clock-error-us"},
-    {"the option peers", "--peers"},
-    {"ActionClock::group", "--clock group"},
-    {"ActionClock::monotonic", "--clock monotonic"},
-    {"Security::secret_key", "--key"},
-    {"Security::authorized_keys", "--authorized-keys"},
-    {"Security::token", "--token-file"},
-    {"Security::trust_network", "--trust-network"},
-    {"ThreadOptions::policy", "--rt-policy"},
-    {"ThreadOptions::priority", "--rt-priority"},
-    {"ThreadOptions::cpus", "--cpus"},
-    {"RealTime::lock_memory", "--lock-memory"},
-    {"MetricsServer::start", "--metrics"},
-    {"ServeOptions::most_request_bytes", "jute.maxbuffer"},
-    {"ServeOptions::needed_schemes", "enforce.auth.schemes"},
-    {"InspectorOptions::endpoint", "--connect"},
-    {"InspectorOptions::listen", "--listen"},
-    {"InspectorOptions::group", "--group"},
-    {"InspectorOptions::seeds", "--seed"},
-    {"InspectorOptions::stale", "--stale"},
-    {"InspectorOptions::search_time", "--search-ms"},
-    {"InspectorOptions::beacon_interface", "--beacon-interface"},
-    {"InspectorOptions::beacon", "--beacon"},
-    {"ExaminationOptions::expect_others", "--expect"},
-    {"CopyOptions::identities", "--map"},
-    {"CopyOptions::most_steps", "--most-steps"},
-    {"CopyOptions::trim", "--trim"},
-};
+/// Maps C++ names to the names that the user knows. A name comes before any that is its prefix.
+using UserNames = std::map<std::string, std::string, std::greater<>>;
+
+UserNames user_names() {
+    // These names have no row with a command-line option in the table.
+    UserNames names{{"CoordinatorOptions::component", "--name"},
+                    {"GroupSpec::durable", "--data-dir"},
+                    {"MetricsServer::start", "--metrics"},
+                    {"ServeOptions::most_request_bytes", "jute.maxbuffer"},
+                    {"ServeOptions::needed_schemes", "enforce.auth.schemes"},
+                    {"InspectorOptions::endpoint", "--connect"},
+                    {"InspectorOptions::group", "--group"},
+                    {"InspectorOptions::stale", "--stale"},
+                    {"InspectorOptions::search_time", "--search-ms"},
+                    {"ExaminationOptions::expect_others", "--expect"},
+                    {"CopyOptions::identities", "--map"},
+                    {"CopyOptions::most_steps", "--most-steps"},
+                    {"CopyOptions::trim", "--trim"}};
+    for (const support::Option& option : support::option_table) {
+        if (option.section.empty()) continue;
+        const std::string field(option.field.name);
+        const std::string flag = "--" + std::string(option.name);
+        names[field] = flag;
+        if (field.starts_with("MemberOptions::")) {
+            const std::string rest = field.substr(field.find("Options::"));
+            names["Coordinator" + rest] = names["Inspector" + rest] = flag;
+        }
+        if (option.enumeration.empty()) continue;
+        for (const std::string& choice : support::split_at('|', option.choices))
+            names[std::string(option.enumeration) + "::" + choice] = flag + ' ' + choice;
+    }
+    return names;
+}
 
 }  // namespace
 
 std::string translate_option_names(std::string message) {
-    for (const Name& name : names) boost::replace_all(message, name.in_library, name.here);
+    if (message.find("::") == std::string::npos) return message;
+    // A member's worker may log while the process exits, so the map is never destroyed.
+    static const UserNames& names = *new UserNames(user_names());
+    for (const auto& [in_library, here] : names) boost::replace_all(message, in_library, here);
     return message;
 }
 

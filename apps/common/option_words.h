@@ -7,7 +7,7 @@
 namespace quorate::apps {
 
 /// Returns `message` with C++ option names replaced by their command-line or zoo.cfg names. A name
-/// that is not in the table in option_words.cpp is left unchanged.
+/// that has none is left unchanged.
 std::string translate_option_names(std::string message);
 
 /// Returns an error message with its option names translated, and with any overlong argument that

@@ -6,14 +6,6 @@
 
 namespace quorate::apps {
 
-bool is_faulty(const PathStatus& path) {
-    // The threshold is high because one lost datagram is already a few percent of an idle path's
-    // traffic.
-    constexpr double high_loss = 0.1;
-    return path.state == PathState::down || path.state == PathState::tcp_only ||
-           path.loss >= high_loss;
-}
-
 nlohmann::ordered_json describe_path(const PathStatus& path) {
     nlohmann::ordered_json json{{"id", path.id.hex()},       {"name", path.name},
                                 {"endpoint", path.endpoint}, {"state", to_string(path.state)},

@@ -9,8 +9,6 @@
 
 namespace quorate::apps {
 
-/// Returns whether the path is down, carries only TCP, or loses many datagrams.
-bool is_faulty(const PathStatus& path);
 nlohmann::ordered_json describe_path(const PathStatus& path);
 /// Returns the peer, its endpoint and the path's condition, without a newline.
 std::string readable_path(const PathStatus& path);

@@ -5,6 +5,8 @@
 #include <filesystem>
 #include <system_error>
 
+#include "support/option_table.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -41,9 +43,10 @@ ValueKind kind_of_option(std::string_view option) {
     if (option == "name" || option == "application") return ValueKind::text;
     if (option.starts_with("on-") || option == "health-check" || option == "fence")
         return ValueKind::command;
-    if (option.ends_with("file") && option != "profile") return ValueKind::path;
-    if (option.ends_with("-dir") || option == "config" || option == "key" ||
-        option == "authorized-keys" || option == "input" || option == "output")
+    if (const support::Option* row = support::find_option(option))
+        return row->is_path() ? ValueKind::path : ValueKind::other;
+    if (option.ends_with("file") || option.ends_with("-dir") || option == "config" ||
+        option == "input" || option == "output")
         return ValueKind::path;
     return ValueKind::other;
 }

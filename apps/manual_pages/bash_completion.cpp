@@ -5,7 +5,9 @@
 #include <sstream>
 
 #include "apps/common/option_values.h"
+#include "apps/common/shell_syntax.h"
 #include "apps/subcommands.h"
+#include "support/option_table.h"
 
 namespace quorate::apps {
 
@@ -45,18 +47,17 @@ std::string complete_path(const std::string& compgen_option) {
 /// Returns the shell code that completes the value of `option`. The code suggests paths, the
 /// option's fixed choices, or nothing if the value is free-form.
 std::string completion_of(const std::string& option) {
-    static const std::map<std::string, std::string> paths = {
-        {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},
-        {"from-auth-file", "-f"},  {"key", "-f"},    {"to-auth-file", "-f"},
-        {"token-file", "-f"},      {"input", "-f"}};
-    const auto path = paths.find(option);
-    if (path != paths.end()) return complete_path(path->second);
     std::string words;
     for (const std::string& word : choices_of(option)) words += (words.empty() ? "" : " ") + word;
     // --output names a file for `backup`, and a format elsewhere.
     if (option == "output") {
         return "if [[ ${COMP_WORDS[1]} == backup ]]; then\n            " + complete_path("-f") +
                "\n            fi\n            words=\"" + words + '"';
+    }
+    if (kind_of_option(option) == ValueKind::path) {
+        const support::Option* row = support::find_option(option);
+        const bool is_directory = row != nullptr && row->unit == support::OptionUnit::directory;
+        return complete_path(is_directory ? "-d" : "-f");
     }
     // Free-form values get no suggestions.
     return words.empty() ? "return" : "words=\"" + words + '"';

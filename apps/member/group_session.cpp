@@ -1,5 +1,10 @@
 #include "apps/member/group_session.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
 #include "apps/member/listen_advice.h"
 
 namespace quorate::apps {
@@ -34,6 +39,22 @@ std::string waiting_notice(const GroupOptions& options, const GroupSpec& spec) {
            " members to start. If they are running but do not join, run quorate doctor.\n";
 }
 
+/// Returns whether standard output is systemd's journal, which JOURNAL_STREAM identifies.
+bool prints_to_journal() {
+    const char* const stream = std::getenv("JOURNAL_STREAM");
+    struct stat output {};
+    return stream != nullptr && fstat(STDOUT_FILENO, &output) == 0 &&
+           stream == std::to_string(output.st_dev) + ':' + std::to_string(output.st_ino);
+}
+
+/// Returns whether the readable output is only a log of the group's health. A program's messages
+/// would flood that log.
+bool prints_only_a_log(const MemberOptions& member) {
+    // Only `quorate run` sets waits_for_resign.
+    return member.tie_breaker || member.role == Role::witness || member.waits_for_resign ||
+           prints_to_journal();
+}
+
 }  // namespace
 
 GroupSession::GroupSession(const GroupOptions& options, Coordinator& coordinator, Group& group,
@@ -42,6 +63,7 @@ GroupSession::GroupSession(const GroupOptions& options, Coordinator& coordinator
       coordinator_(coordinator),
       group_(group),
       output_(output),
+      omits_messages_(output.style() == Style::readable && prints_only_a_log(options.member)),
       registry_(group.registry(), [this](const Json& line) { write(line); }) {
     group_.pull_events();
 }
@@ -53,6 +75,9 @@ std::optional<Event> GroupSession::next_event() {
 }
 
 void GroupSession::report(const Event& event) {
+    if (omits_messages_ &&
+        (std::holds_alternative<Message>(event) || std::holds_alternative<MessageToLeader>(event)))
+        return;
     // `left` must be the last line, so pending commands get their replies first.
     if (std::holds_alternative<Left>(event)) answer_all();
     if (const auto described = describe_event(event)) write(*described);

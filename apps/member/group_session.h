@@ -145,6 +145,7 @@ private:
     Coordinator& coordinator_;
     Group& group_;
     MemberOutput& output_;
+    const bool omits_messages_;
     bool started_ = false;
     std::map<RequestId, Awaited> awaited_;
     std::deque<PollId> unsent_votes_;

@@ -18,6 +18,13 @@ constexpr std::size_t hidden_polls = 16;
 constexpr std::int64_t warning_window_ms = 600'000;
 constexpr std::int64_t ns_per_ms = 1'000'000;
 
+constexpr health::Kind frequent_elections{"frequent_elections", "",
+                                          "Check the machines' load, and then the network"};
+constexpr health::Kind failed_action{"failed_action", "",
+                                     "Check the devices that it was to switch"};
+constexpr health::Kind unsuitable_clock{"unsuitable_clock", "",
+                                        "Run `quorate doctor` on that host"};
+
 std::int64_t in_us(Duration duration) {
     return duration.count() / 1000;
 }
@@ -74,27 +81,31 @@ Json describe_poll(const PollRecord& poll, bool hides_topic) {
     }
     const std::string topic =
         as_text(poll.topic) + (poll.topic_bytes > poll.topic.size() ? "…" : "");
-    return {{"poll", poll.poll.hex()},
-            {"topic", hides_topic ? Json() : Json(topic)},
-            {"requester", name_of(poll.requester_name, poll.requester)},
-            {"kind", to_string(poll.kind)},
-            {"opened_ms", poll.opened_ns / ns_per_ms},
-            {"outcome", poll.outcome ? to_string(*poll.outcome) : "open"},
-            {"yes", poll.yes_votes},
-            {"no", poll.no_votes},
-            {"electorate", poll.electorate},
-            {"needed", needed_yes(poll)},
-            {"undecided", poll.undecided},
-            // The reason of a missed action concerns one member, and is shown beside that member.
-            {"reason", poll.fate == ActionFate::missed ? "" : as_text(poll.reason)},
-            {"ballots", std::move(ballots)}};
+    return {
+        {"poll", poll.poll.hex()},
+        {"topic", hides_topic ? Json() : Json(topic)},
+        {"requester", poll.requester ? Json(name_of(poll.requester_name, poll.requester)) : Json()},
+        {"kind", to_string(poll.kind)},
+        // A member that lacks the request has recorded only when it found the agreed action.
+        {"opened_ms",
+         poll.requester && poll.opened_ns != 0 ? Json(poll.opened_ns / ns_per_ms) : Json()},
+        {"outcome", poll.outcome ? to_string(*poll.outcome) : "open"},
+        {"yes", poll.yes_votes},
+        {"no", poll.no_votes},
+        {"electorate", poll.electorate},
+        {"needed", needed_yes(poll)},
+        {"undecided", poll.undecided},
+        // The reason of a missed action concerns one member, and is shown beside that member.
+        {"reason", poll.fate == ActionFate::missed ? "" : as_text(poll.reason)},
+        {"ballots", std::move(ballots)}};
 }
 
 /// Returns a key for comparing two records of the same poll. The record with the greater key is
 /// more complete.
 auto progress_of(const PollRecord& poll) {
     return std::tuple(poll.outcome && poll.outcome != Outcome::lost, poll.outcome.has_value(),
-                      !poll.topic.empty(), poll.yes_votes + poll.no_votes, poll.ballots.size());
+                      !poll.topic.empty(), poll.yes_votes + poll.no_votes, poll.ballots.size(),
+                      poll.opened_ns != 0);
 }
 
 std::string name_action(const PollRecord& action, bool hides_topic) {
@@ -112,12 +123,15 @@ std::int64_t moment_ms(const PollRecord& action) {
 }  // namespace
 
 ActionFate History::Poll::fate() const {
-    for (const ActionFate fate :
-         {ActionFate::missed, ActionFate::done, ActionFate::cancelled, ActionFate::armed}) {
-        const auto has_it = [fate](const auto& part) {
+    const auto has = [this](ActionFate fate) {
+        return std::ranges::any_of(parts, [fate](const auto& part) {
             return part.second.fate == fate && !part.second.is_lost();
-        };
-        if (std::ranges::any_of(parts, has_it)) return fate;
+        });
+    };
+    if (has(ActionFate::armed) && !has(ActionFate::done) && !has(ActionFate::cancelled))
+        return ActionFate::armed;
+    for (const ActionFate fate : {ActionFate::missed, ActionFate::done, ActionFate::cancelled}) {
+        if (has(fate)) return fate;
     }
     return ActionFate::none;
 }
@@ -212,7 +226,8 @@ void History::observe(const std::vector<StatusSample>& samples, std::int64_t now
     for (auto& [id, poll] : polls_) {
         if (poll.is_pending()) poll.pending_ms = now_ms;
     }
-    if (best == nullptr) return;
+    is_live_ = best != nullptr;
+    if (!is_live_) return;
     std::set<MemberId> present;
     for (const MemberInfo& member : best->response->status.members) {
         if (member.alive) present.insert(member.id);
@@ -225,6 +240,14 @@ void History::observe(const std::vector<StatusSample>& samples, std::int64_t now
             const bool is_absent = !present.contains(member);
             if (std::exchange(part.is_absent, is_absent) != is_absent) ++version_;
         }
+        // A restarted member has a new id, under which it reports the same action as missed.
+        std::set<std::string> lost;
+        for (const auto& [member, part] : poll.parts) {
+            if (part.is_lost()) lost.insert(part.name);
+        }
+        std::erase_if(poll.parts, [&lost](const auto& part) {
+            return part.second.fate == ActionFate::missed && lost.contains(part.second.name);
+        });
     }
 }
 
@@ -235,13 +258,15 @@ bool History::has_had_leader() const {
 }
 
 bool History::awaits(MemberId member) const {
-    return std::ranges::any_of(polls_, [member](const auto& each) {
+    return std::ranges::any_of(polls_, [&](const auto& each) {
         const Poll& poll = each.second;
         const auto part = poll.parts.find(member);
         if (part == poll.parts.end()) return false;
         if (part->second.has_forgotten) return false;
         if (part->second.open) return poll.record.outcome == Outcome::yes;
-        return part->second.fate == ActionFate::armed && poll.fate() != ActionFate::armed;
+        return part->second.fate == ActionFate::armed &&
+               (poll.fate() != ActionFate::armed ||
+                std::ranges::count(agreed_, std::pair(each.first, ActionFate::armed)) == 0);
     });
 }
 
@@ -303,58 +328,89 @@ Json History::describe() const {
     return all;
 }
 
-std::vector<std::string> History::warnings(std::int64_t now_ms) const {
-    std::vector<std::string> sentences;
+std::vector<health::Finding> History::warnings(std::int64_t now_ms) const {
+    std::vector<health::Finding> found;
     const auto unheard = std::ranges::count_if(elections_, [now_ms](const auto& each) {
         const ElectionRecord& election = each.second.record;
         return election.trigger == ElectionTrigger::timeout &&
                election.began_ns / ns_per_ms > now_ms - warning_window_ms;
     });
     if (unheard >= 3) {
-        sentences.push_back(
-            "The leader timed out " + std::to_string(unheard) +
-            " times in the last ten minutes. The network or a machine may be overloaded.");
+        found.push_back({&frequent_elections, "The leader timed out " + std::to_string(unheard) +
+                                                  " times in the last ten minutes"});
     }
-    add_action_warnings(now_ms, sentences);
-    return sentences;
-}
-
-/// Adds a warning about the latest missed action, and one about the latest lost action, which no
-/// later success removes. A warning about clocks concerns only the latest action.
-void History::add_action_warnings(std::int64_t now_ms, std::vector<std::string>& warnings) const {
-    std::string missed;
-    std::string lost;
-    bool is_latest = true;
     for (const Poll* poll : polls_about(Subject::action)) {
-        if (poll->is_pending() || poll->ended_ms() < now_ms - warning_window_ms) continue;
         const std::string action = name_action(poll->record, hides_topics_);
-        std::vector<std::string> late;
-        std::vector<std::string> gone;
-        for (const auto& [id, part] : poll->parts) {
-            if (part.fate == ActionFate::missed) late.push_back(part.name);
-            if (part.is_lost() && poll->fate() != ActionFate::cancelled) gone.push_back(part.name);
-        }
-        std::ranges::sort(late);
-        std::ranges::sort(gone);
-        if (missed.empty() && !late.empty()) missed = some_of(late) + " missed " + action + '.';
-        if (lost.empty() && !gone.empty())
-            lost = some_of(gone) + " lost " + action + " by leaving or restarting.";
-        if (lost.empty() && poll->record.outcome == Outcome::lost)
-            lost = "The open vote on " + action + " was lost.";
-        if (!std::exchange(is_latest, false)) continue;
+        if (poll->is_pending() && !is_live_)
+            found.push_back(
+                {&failed_action, "No member can confirm " + action + ", which may be lost"});
+        if (poll->is_pending() || poll->ended_ms() < now_ms - warning_window_ms) continue;
         std::vector<std::string> off;
         for (const PollBallot& ballot : poll->record.ballots) {
             if (ballot.answer != PollAnswer::unsynchronised) continue;
             off.push_back(name_of(ballot.voter_name, ballot.voter));
         }
         if (!off.empty()) {
-            warnings.push_back(some_of(off) + " automatically voted no on " + action +
-                               ": the clock error is unknown or exceeds the tolerance, or the "
-                               "action uses a different clock.");
+            found.push_back({&unsuitable_clock,
+                             health::some_of(off) + " automatically voted no on " + action +
+                                 ": the clock error is unknown or exceeds the tolerance, or the "
+                                 "action uses a different clock"});
         }
+        break;  // a warning about clocks concerns only the latest action that has ended
     }
-    if (!missed.empty()) warnings.push_back(missed);
-    if (!lost.empty()) warnings.push_back(lost);
+    for (const Failure& failure : failures(now_ms)) {
+        if (failure.ended_ms != 0) found.push_back({&failed_action, failure.cause});
+    }
+    return found;
+}
+
+std::array<History::Failure, 2> History::failures(std::int64_t now_ms) const {
+    std::array<Failure, 2> latest = restored_;
+    const auto drop_if = [&latest](auto condition) {
+        std::replace_if(latest.begin(), latest.end(), condition, Failure{});
+    };
+    for (const Poll* poll : polls_about(Subject::action)) {
+        const std::string id = poll->record.poll.hex();
+        if (poll->is_pending()) {
+            // A durable member that had lost the action has returned.
+            drop_if([&id](const Failure& each) { return each.poll == id; });
+            continue;
+        }
+        const auto note = [&](Failure& failure, std::string cause) {
+            if (poll->ended_ms() > failure.ended_ms)
+                failure = {poll->ended_ms(), id, std::move(cause)};
+        };
+        const std::string action = name_action(poll->record, hides_topics_);
+        std::vector<std::string> late;
+        std::vector<std::string> gone;
+        for (const auto& [member, part] : poll->parts) {
+            if (part.fate == ActionFate::missed) late.push_back(part.name);
+            if (part.is_lost() && poll->fate() != ActionFate::cancelled) gone.push_back(part.name);
+        }
+        std::ranges::sort(late);
+        std::ranges::sort(gone);
+        if (!late.empty()) note(latest[0], health::some_of(late) + " missed " + action);
+        if (!gone.empty())
+            note(latest[1],
+                 health::some_of(gone) + " lost " + action + " by leaving or restarting");
+        if (poll->record.outcome == Outcome::lost)
+            note(latest[1], "The open vote on " + action + " was lost");
+    }
+    drop_if([now_ms](const Failure& each) { return each.ended_ms < now_ms - warning_window_ms; });
+    return latest;
+}
+
+std::string History::save(std::int64_t now_ms) const {
+    std::string text;
+    for (const Failure& each : failures(now_ms))
+        text += std::to_string(each.ended_ms) + ' ' + each.poll + ' ' + each.cause + '\n';
+    return text;
+}
+
+void History::restore(std::istream& saved) {
+    for (Failure& each : restored_) {
+        if (!std::getline(saved >> each.ended_ms >> each.poll >> std::ws, each.cause)) each = {};
+    }
 }
 
 }  // namespace quorate::apps::page

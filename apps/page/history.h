@@ -3,7 +3,9 @@
 // lateness. A record is kept after the member that reported it is gone. This class does no I/O.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <istream>
 #include <map>
 #include <string>
 #include <tuple>
@@ -12,7 +14,7 @@
 #include "apps/common/event_output.h"
 #include "apps/page/sample.h"
 #include "apps/page/timeline.h"
-#include "quorate/inspector.h"
+#include "health/diagnosis.h"
 
 namespace quorate::apps::page {
 
@@ -34,7 +36,7 @@ public:
     std::uint64_t actions_version() const { return actions_version_; }
     /// Returns true if `member` should be queried again about a timed action. That is the case if
     /// the member last reported an open vote on an action that is now agreed, or was still waiting
-    /// for an action that has ended on another member.
+    /// for an action for which the member with the most recent state does not wait.
     bool awaits(MemberId member) const;
     /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
@@ -44,7 +46,11 @@ public:
     Json describe() const;
     /// Returns warnings about repeated leader timeouts and about failed timed actions,
     /// in the ten minutes before `now_ms` (CLOCK_REALTIME).
-    std::vector<std::string> warnings(std::int64_t now_ms) const;
+    std::vector<health::Finding> warnings(std::int64_t now_ms) const;
+    /// Returns the warnings about failed actions as text for restore(). Members that have restarted
+    /// cannot report those again.
+    std::string save(std::int64_t now_ms) const;
+    void restore(std::istream& saved);
 
 private:
     struct Election {
@@ -71,7 +77,8 @@ private:
         /// The latest time at which the page saw the poll pending; empty if it never did.
         std::optional<std::int64_t> pending_ms = {};
 
-        /// Returns the overall result of the parts that are not lost: `missed` if any missed it.
+        /// Returns the overall result of the parts that are not lost. It is `armed` while some
+        /// wait and none has run the action, and otherwise `missed` if any missed it.
         ActionFate fate() const;
         bool is_pending() const { return !record.outcome || fate() == ActionFate::armed; }
         /// Returns the field `state` of an action, which also accounts for the lost parts.
@@ -81,18 +88,26 @@ private:
         /// Returns the approximate time at which the poll or its action ended.
         std::int64_t ended_ms() const;
     };
+    struct Failure {
+        std::int64_t ended_ms = 0;  ///< 0 if there is none
+        std::string poll = "-";
+        std::string cause = "-";
+    };
+    /// Returns the latest missed action and the latest lost one, which no later success removes.
+    std::array<Failure, 2> failures(std::int64_t now_ms) const;
     /// Returns the votes or the actions: pending polls first, then newest first.
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
     void trim(Subject subject);
     void note_unlisted(const InspectedPolls& response, bool is_latest);
-    void add_action_warnings(std::int64_t now_ms, std::vector<std::string>& warnings) const;
 
     bool hides_topics_;
     /// The best record of each election. The key is the winner (or the previous leader if there is
     /// no winner), the term and the outcome.
     std::map<std::tuple<MemberId, std::uint64_t, ElectionOutcome>, Election> elections_;
     Timeline timeline_;
+    std::array<Failure, 2> restored_;
+    bool is_live_ = true;  ///< false while no member responds
     std::map<PollId, Poll> polls_;
     /// The agreed actions, as reported by the member with the most recent state.
     std::vector<std::pair<PollId, ActionFate>> agreed_;

@@ -8,6 +8,7 @@
 
 #include "apps/common/encoding.h"
 #include "support/address_lookup.h"
+#include "support/host_text.h"
 #include "support/number.h"
 
 namespace quorate::apps::page {
@@ -43,7 +44,7 @@ int add_listener(const std::string& host, Listeners& all) {
     }
     all.sockets.push_back(std::move(listener));
     all.port = ntohs(bound.sin6_port);
-    all.on_loopback = is_loopback(host);
+    all.on_loopback = support::is_loopback(host);
     return 0;
 }
 
@@ -65,22 +66,12 @@ std::string explain_bind_error(int error) {
 
 }  // namespace
 
-std::string without_brackets(const std::string& host) {
-    return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
-}
-
-bool is_loopback(const std::string& host) {
-    in_addr four{};
-    if (inet_pton(AF_INET, host.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
-    return without_brackets(host) == "::1" || host.starts_with("::ffff:127.");
-}
-
 Result<Listeners> listen_on(const std::string& address) {
     Listeners all;
     const std::size_t colon = address.rfind(':');
     const auto port = support::parse_number<std::uint16_t>(address.substr(colon + 1));
     all.host = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
-    const std::string host = without_brackets(all.host);
+    const std::string host = support::without_brackets(all.host);
     if (colon == std::string::npos || host.empty() || address.find('/') != std::string::npos ||
         (host == all.host && host.find(':') != std::string::npos) || !port) {
         return Error{ErrorCode::bad_argument,

@@ -23,9 +23,4 @@ struct Listeners {
 /// Errors: bad_argument and cannot_bind, whose messages name the option --listen.
 Result<Listeners> listen_on(const std::string& address);
 
-/// Returns true if `host` is a numeric loopback address, with or without brackets.
-bool is_loopback(const std::string& host);
-/// Returns an IPv6 address without its brackets, and any other host unchanged.
-std::string without_brackets(const std::string& host);
-
 }  // namespace quorate::apps::page

@@ -12,6 +12,8 @@
 #include "apps/page/server.h"
 #include "apps/page/watch.h"
 #include "apps/query/query_options.h"
+#include "apps/run/state_directory.h"
+#include "support/threaded_file.h"
 
 namespace quorate::apps {
 
@@ -19,6 +21,8 @@ namespace {
 
 /// Serves the page, and exits the process on a signal. Returns only if startup fails.
 Result<> serve_page(const InspectCommandOptions& options) {
+    const auto listed = support::listed_state_directories();
+    const std::string state = listed.empty() ? default_state_directory("page", true) : listed[0];
     pollfd signals{take_over_signals({SIGINT, SIGTERM, SIGHUP}), POLLIN, 0};
     (void)allow_descriptors(4096);  // polling takes a few descriptors per member
     // An invalid option is fatal. An unreachable group is not, because it may start later.
@@ -31,13 +35,13 @@ Result<> serve_page(const InspectCommandOptions& options) {
     page::Board board;
     const auto server = page::Server::start(options.page.address, board, options.page.access);
     if (!server) return server.error();
-    const page::Watch watch(options.inspector, board, options.page.shows_data);
+    const page::Watch watch(options.inspector, board, options.page.shows_data, state);
     // If the URL cannot be printed, return success here: main() reports the write error.
     if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};
     while (poll(&signals, 1, -1) <= 0) {
     }
-    // Skip the destructors: there is no state to save, and the threads may block for a long time on
-    // an unresponsive member.
+    // Skip the destructors: the state is already saved, and the threads may block for a long time
+    // on an unresponsive member.
     _exit(exit_ok);
 }
 

@@ -1,14 +1,15 @@
 #include "apps/page/present.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
+#include <utility>
 
 #include "apps/common/budget_output.h"
 #include "apps/common/clock_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/transfer_output.h"
-#include "apps/page/findings.h"
+#include "apps/common/verdict.h"
+#include "apps/page/network_paths.h"
 #include "apps/page/programs.h"
 #include "apps/page/text.h"
 #include "support/reserved_properties.h"
@@ -21,9 +22,43 @@ namespace {
 /// lease is short, so an older response does not show whether the leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
 constexpr std::size_t max_message_length = 400;
+/// A path briefly appears to be down whenever a process stalls, so a fault must last this long.
+constexpr std::int64_t lasting_fault_ms = 1500;
+
+// The findings that no single member's status can show.
+constexpr health::Kind no_response{"no_response", "", "Start the members, or check the network",
+                                   "No member responds", true};
+constexpr health::Kind split_group{"split", "", "Reconnect the two sides, or stop one of them",
+                                   "Split brain", true};
+constexpr health::Kind member_apart{"member_apart", "", "Run `quorate status` on that member"};
+constexpr health::Kind member_unreachable{"member_unreachable", "",
+                                          "Check that process, and the network to its host"};
+
+Json describe_member(const Roster::Entry& entry, const char* condition, bool leads,
+                     bool hides_data) {
+    const MemberInfo& member = entry.member;
+    Json properties = Json::array();
+    for (const Property& each : member.properties) {
+        if (hides_data && each.name != support::tie_breaker_property &&
+            each.name != support::program_property && each.name != support::fence_property)
+            continue;
+        properties.push_back({{"name", as_text(each.name)}, {"value", as_text(each.value)}});
+    }
+    return {{"id", member.id.hex()},
+            {"name", as_text(member.name)},
+            {"endpoint", as_text(member.endpoint)},
+            {"role", to_string(member.role)},
+            {"voter", member.voter},
+            {"leader", leads},
+            {"condition", condition},
+            {"gone_ms", entry.lost_ms ? Json(*entry.lost_ms) : Json()},
+            {"properties", std::move(properties)}};
+}
+
+}  // namespace
 
 /// The status from the member with the most recent state, and the latest responses of all members.
-struct View {
+struct Present::View {
     const std::vector<StatusSample>& samples;
     const GroupStatus& status;
 
@@ -80,213 +115,42 @@ struct View {
     }
 };
 
-std::string with_verb(const std::vector<std::string>& names, const char* one, const char* several) {
-    return some_of(names) + ' ' + (names.size() == 1 ? one : several);
-}
-
-void find_outages(const View& view, bool was_formed, Findings& findings) {
-    const GroupStatus& status = view.status;
-    if (!view.is_formed()) {
-        const std::string majority =
-            "a majority of its " + std::to_string(status.size) + " members";
-        if (was_formed) {
-            return findings.critical("No quorum",
-                                     "The group has lost its quorum, so it cannot make decisions. "
-                                     "It resumes once " +
-                                         majority + " can reach each other.");
+/// Diagnoses the group by `group`, and each other member by its own status.
+std::vector<health::Finding> Present::diagnose(const View& view, const InspectedStatus& group,
+                                               std::int64_t now_ms) {
+    std::vector<health::Finding> findings;
+    auto before = std::exchange(faulty_since_ms_, {});
+    const auto add = [&](const InspectedStatus& member, health::Background background) {
+        const std::int64_t reported_ms =
+            now_ms - view.answer_of(member.status.id)->age / std::chrono::milliseconds(1);
+        for (health::Finding& finding : health::diagnose(member, background)) {
+            if (finding.subject.contains("endpoint")) {
+                const auto since = *before.try_emplace(finding.cause, reported_ms).first;
+                faulty_since_ms_.insert(since);
+                if (reported_ms < since.second + lasting_fault_ms) continue;
+            }
+            findings.push_back(std::move(finding));
         }
-        return findings.critical(
-            "No group yet",
-            "No responding member has joined the group. Founding it needs " + majority + '.');
-    }
-    if (!view.is_coordinated()) return;
-    if (!status.quorum) {
-        findings.critical(
-            "No quorum",
-            "Too few voters can reach each other, so the group cannot make decisions.");
-    } else if (!status.leader) {
-        findings.critical("No leader", "The group has a quorum, but no leader is known yet.");
-    }
-    std::vector<std::string> apart;
-    for (const StatusSample& each : view.samples) {
-        if (!each.response || !each.response->status.quorum) continue;
-        if (each.response->status.incarnation == status.incarnation) continue;
-        apart.push_back(as_text(each.response->name));
-    }
-    if (!apart.empty()) {
-        findings.critical(
-            "Split brain",
-            with_verb(apart, "is", "are") +
-                " in a separate group of the same name, which makes its own decisions.");
-    }
-}
-
-void find_absent_members(const View& view, std::span<const Roster::Entry> gone, std::size_t missing,
-                         Findings& findings) {
-    std::vector<std::string> names;
-    names.reserve(gone.size());
-    for (const Roster::Entry& each : gone) names.push_back(as_text(each.member.name));
-    if (!names.empty())
-        findings.warning(with_verb(names, "is", "are") + " no longer in the group.");
-    if (view.is_formed() && missing > gone.size()) {
-        const std::size_t unnamed = missing - gone.size();
-        findings.warning(std::to_string(unnamed) + (gone.empty() ? "" : " more") + " of " +
-                         std::to_string(view.status.size) + " members " +
-                         (unnamed == 1 ? "is" : "are") + " missing.");
-    }
-    std::vector<std::string> silent;
-    std::vector<std::string> unreachable;
-    std::string why;
-    for (const MemberInfo& member : view.status.members) {
-        if (!member.alive) {
-            silent.push_back(as_text(member.name));
-        } else if (const std::string its = view.why_no_answer(member); !its.empty()) {
-            unreachable.push_back(as_text(member.name));
-            why = as_text(its, max_message_length);
-        }
-    }
-    if (!silent.empty()) {
-        findings.warning(with_verb(silent, "is", "are") + " not responding to the other members.");
-    }
-    if (!unreachable.empty()) {
-        findings.warning(with_verb(unreachable, "is", "are") +
-                         " not responding to this page's server (" + why + ").");
-    }
-}
-
-void find_member_problems(const View& view, Findings& findings) {
-    std::vector<std::string> outside;
-    std::vector<std::string> full;
-    std::vector<std::string> stalled;
-    std::vector<std::string> wrong_clocks;
-    const InspectedStatus* odd_keys = nullptr;  // the member that differs from the most others
-    std::map<std::string, std::vector<std::string>> beacons;
-    std::map<std::string, std::vector<std::string>> waiting;
-    std::map<std::string, std::vector<std::string>> other_leaders;
+    };
+    add(group, {.was_formed = was_formed_, .has_programs = is_standby_});
     for (const StatusSample* sample : view.responding()) {
-        const InspectedStatus* each = sample->response.get();
-        const GroupStatus& its = each->status;
-        if (view.is_apart(its)) outside.push_back(as_text(each->name));
-        if (its.disk_full) full.push_back(as_text(each->name));
-        if (its.disk_stalled) stalled.push_back(as_text(each->name));
-        if (is_clock_off(its)) wrong_clocks.push_back(as_text(each->name));
-        if (its.keys_differ.size() > (odd_keys ? odd_keys->status.keys_differ.size() : 0))
-            odd_keys = each;
-        if (!its.join_problem.empty()) waiting[its.join_problem].push_back(as_text(each->name));
-        if (!its.other_leader.empty())
-            other_leaders[its.other_leader].push_back(as_text(each->name));
-        if (!its.beacon_problem.empty()) {
-            beacons[its.beacon_problem].push_back(as_text(each->name));
+        const InspectedStatus& peer = *sample->response;
+        if (peer.status.id == view.status.id) continue;
+        if (peer.status.quorum && peer.status.incarnation != view.status.incarnation) {
+            findings.push_back({&split_group, peer.name + " is in a separate group of this name"});
+        } else if (view.is_apart(peer.status)) {
+            findings.push_back({&member_apart, peer.name + " is running but is not in the group"});
         }
+        add(peer, {.is_peer = true});
     }
-    const auto holder = std::ranges::find(view.status.members, view.status.leader, &MemberInfo::id);
-    if (view.status.silent_holder && holder != view.status.members.end()) {
-        findings.warning(as_text(holder->name) +
-                         " keeps the lease, although its component has made no call for 10 s. Move "
-                         "the lease with quorate switchover, or state component_timeout in the "
-                         "program.");
+    for (const MemberInfo& member : view.status.members) {
+        const std::string why = as_text(view.why_no_answer(member), max_message_length);
+        if (!member.alive || why.empty()) continue;
+        findings.push_back(
+            {&member_unreachable, member.name + " does not respond to this page's server: " + why});
     }
-    if (!outside.empty()) {
-        findings.warning(with_verb(outside, "is running but is", "are running but are") +
-                         " not in the group.");
-    }
-    if (!full.empty()) {
-        findings.warning(with_verb(full, "has a full disk", "have full disks") +
-                         " and cannot take part in decisions.");
-    }
-    if (!stalled.empty()) {
-        findings.warning(with_verb(stalled, "has a stalled disk", "have stalled disks") +
-                         " and cannot vote or store entries.");
-    }
-    if (!wrong_clocks.empty()) {
-        findings.warning(
-            with_verb(wrong_clocks, "has a clock that differs", "have clocks that differ") +
-            " from the majority's, and may miss timed actions.");
-    }
-    if (odd_keys != nullptr) {
-        findings.warning("The authorized keys of " + as_text(odd_keys->name) +
-                         " differ from those of other members.");
-    }
-    for (const auto& [problem, names] : waiting) {
-        findings.warning(with_verb(names, "is", "are") +
-                         " waiting: " + as_text(problem, max_message_length) + ".");
-    }
-    for (const auto& [leader, names] : other_leaders) {
-        findings.warning(with_verb(names, "sees", "see") +
-                         " the leader of another group with this name: " +
-                         as_text(leader, max_message_length) + ".");
-    }
-    for (const auto& [problem, names] : beacons) {
-        findings.warning("The discovery beacon of " + some_of(names) + " is not working (" +
-                         as_text(problem, max_message_length) + ").");
-    }
+    return findings;
 }
-
-void find_machine_problems(const std::vector<MachineStatus>& machines, Findings& findings) {
-    for (const MachineStatus& machine : machines) {
-        std::vector<std::string> faulty;
-        for (const ReplicaStatus& replica : machine.replicas) {
-            if (!replica.problem.empty()) faulty.push_back(as_text(replica.name));
-        }
-        const std::string name = "the state machine \"" + as_text(machine.name) + "\"";
-        if (!faulty.empty()) {
-            findings.warning(with_verb(faulty, "has", "have") + " a problem with " + name + ".");
-        }
-        if (machine.command_bytes > machine.command_limit_bytes / 4 * 3) {
-            findings.warning("The commands of " + name +
-                             " are near their limit, because no snapshot succeeds.");
-        }
-    }
-}
-
-void find_budget_problems(const std::vector<BudgetStatus>& budgets, Findings& findings) {
-    for (const BudgetStatus& budget : budgets) {
-        std::vector<std::string> hung;
-        for (const HolderStatus& holder : budget.holders) {
-            if (holder.hung) hung.push_back(as_text(holder.name));
-        }
-        if (hung.empty()) continue;
-        findings.warning(with_verb(hung, "does", "do") + " not follow the budget \"" +
-                         as_text(budget.path) + "\".");
-    }
-}
-
-/// `has_actor` is false in a standby group without an active program, whose leader never acts.
-void find_risks(const View& view, bool has_actor, Findings& findings) {
-    const GroupStatus& status = view.status;
-    if (!status.quorum || !status.leader) return;
-    // A group of one or two members can never tolerate a failure, so a warning would be permanent.
-    if (status.may_fail == 0 && status.size > 2) {
-        findings.warning("One more failure can cost the group its quorum.");
-    }
-    if (const auto pair = standby::assess_pair(status); pair && !pair->problem.empty())
-        findings.warning(as_text(pair->problem, max_message_length) + '.');
-    if (has_actor && view.may_act() == false)
-        findings.warning("The leader does not hold the lease, so it must not act.");
-}
-
-Json describe_member(const Roster::Entry& entry, const char* condition, bool leads,
-                     bool hides_data) {
-    const MemberInfo& member = entry.member;
-    Json properties = Json::array();
-    for (const Property& each : member.properties) {
-        if (hides_data && each.name != support::tie_breaker_property &&
-            each.name != support::program_property && each.name != support::fence_property)
-            continue;
-        properties.push_back({{"name", as_text(each.name)}, {"value", as_text(each.value)}});
-    }
-    return {{"id", member.id.hex()},
-            {"name", as_text(member.name)},
-            {"endpoint", as_text(member.endpoint)},
-            {"role", to_string(member.role)},
-            {"voter", member.voter},
-            {"leader", leads},
-            {"condition", condition},
-            {"gone_ms", entry.lost_ms ? Json(*entry.lost_ms) : Json()},
-            {"properties", std::move(properties)}};
-}
-
-}  // namespace
 
 /// Returns the assessment of a standby group, or nullopt for any other group.
 std::optional<standby::Assessment> Present::assess(const GroupStatus& status, bool is_complete) {
@@ -312,7 +176,7 @@ std::uint32_t Present::expected_size(const InspectedStatus& response, bool is_co
 }
 
 Json Present::describe(const std::string& group, const std::vector<StatusSample>& samples,
-                       const std::vector<std::string>& warnings, std::int64_t now_ms) {
+                       const std::vector<health::Finding>& findings, std::int64_t now_ms) {
     const StatusSample* best = best_of(samples);
     // Round the time down to whole seconds, so that the data of an idle group changes only once per
     // second.
@@ -322,17 +186,15 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
              {"live", best != nullptr},
              {"leader", nullptr},
              {"standby", is_standby_ ? describe_standby(std::nullopt) : Json()}};
-    Findings findings;
+    std::vector<health::Finding> found;
     Json members = Json::array();
     if (best == nullptr) {
-        if (samples.empty() || (roster_.members().empty() && samples.front().why_not.empty())) {
-            findings.add("unknown", "Looking for the group", "No member has responded yet.");
-        } else {
-            findings.critical("No member responds",
-                              "The group is down or unreachable from this page's server, which "
-                              "keeps retrying. The data below is out of date.");
-            const std::string& why = samples.front().why_not;
-            if (!why.empty()) findings.critical("", as_text(why, max_message_length));
+        const std::string why = samples.empty() ? "" : samples.front().why_not;
+        const std::string cause = "The group is down or unreachable, so the data below is old";
+        if (!why.empty()) {
+            found.push_back({&no_response, cause + ": " + as_text(why, max_message_length)});
+        } else if (!roster_.members().empty()) {
+            found.push_back({&no_response, cause});
         }
         roster_.lose_all(now_ms);
         for (const auto entries : {std::span(roster_.members()), roster_.gone()}) {
@@ -370,19 +232,23 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         const std::size_t missing =
             coordinated_ ? roster_.vacancies()
                          : std::max<std::size_t>(best->response->missing, roster_.gone().size());
+        // The page remembers departed members for longer than a restarted member does.
+        InspectedStatus merged = *best->response;
+        merged.status.size = size;
+        if (view.is_formed())
+            merged.missing = std::max(merged.missing, static_cast<std::uint32_t>(missing));
         for (const Roster::Entry& each : roster_.gone()) {
+            if (std::ranges::count(merged.missing_members, each.member.name,
+                                   &MissingMember::name) == 0)
+                merged.missing_members.push_back({each.member.name, each.member.endpoint});
             members.push_back(describe_member(each, "gone", false, hides_data_));
             add_program_of(each.member, status, members.back());
         }
         const auto programs = assess(status, view.is_formed() && missing == 0);
         now["standby"] = programs ? describe_standby(programs) : Json();
-        if (programs) find_program_outage(*programs, findings);
-        find_outages(view, was_formed_ || programs, findings);
-        if (programs) find_program_warnings(*programs, status, findings);
-        find_absent_members(view, roster_.gone(), missing, findings);
-        find_risks(view, !programs || !programs->active.empty(), findings);
-        find_member_problems(view, findings);
-        paths_.describe(view.responding(), now_ms, now, findings);
+        if (std::exchange(paths_second_, now_ms / 1000) != now_ms / 1000)
+            paths_ = describe_paths(view.responding());
+        now.update(paths_);
         for (const StatusSample* sample : view.responding()) {
             const InspectedStatus* sender = sample->response.get();
             for (const TransferStatus& transfer : sender->transfers) {
@@ -392,12 +258,12 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             }
         }
         if (const StatusSample* holder = best_of(samples, true)) {
-            find_machine_problems(holder->response->machines, findings);
-            now["machines"] = describe_machines(holder->response->machines);
-            find_budget_problems(holder->response->budgets, findings);
-            now["budgets"] = describe_budgets(holder->response->budgets);
+            merged.machines = holder->response->machines;
+            merged.budgets = holder->response->budgets;
+            last_data_ = {{"machines", describe_machines(merged.machines)},
+                          {"budgets", describe_budgets(merged)}};
         }
-        for (const std::string& message : warnings) findings.warning(message);
+        found = diagnose(view, merged, now_ms);
         now.update({{"term", status.term},
                     {"epoch", status.epoch},
                     {"quorum", status.quorum},
@@ -407,7 +273,11 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
                     {"may_fail", status.may_fail}});
     }
     now["coordinated"] = coordinated_;
-    findings.write(now);
+    now.update(last_data_);
+    const bool is_looking = best == nullptr && found.empty();
+    found.insert(found.end(), findings.begin(), findings.end());
+    now.update(describe_verdict(std::move(found)));
+    if (is_looking) now.update({{"health", "unknown"}, {"headline", "Looking for the group"}});
     now["members"] = std::move(members);
     return now;
 }

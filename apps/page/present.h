@@ -3,14 +3,15 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "apps/common/event_output.h"
-#include "apps/page/network_paths.h"
 #include "apps/page/roster.h"
 #include "apps/page/sample.h"
+#include "health/diagnosis.h"
 #include "standby/program_status.h"
 
 namespace quorate::apps::page {
@@ -22,10 +23,9 @@ public:
 
     /// Returns the fields of the JSON object at /data, except those of the history and the
     /// registry. The first element of `samples` is for the endpoint that the user specified, or
-    /// else for the member found by discovery. `warnings` is appended to the problems that are
-    /// found, unless no member responds.
+    /// else for the member found by discovery. The history's `findings` follow the others.
     Json describe(const std::string& group, const std::vector<StatusSample>& samples,
-                  const std::vector<std::string>& warnings, std::int64_t now_ms);
+                  const std::vector<health::Finding>& findings, std::int64_t now_ms);
     /// Sets whether the registry holds a history of switch-overs. That marks a standby group even
     /// if none of its members runs a program.
     void set_has_switchovers(bool has) { has_switchovers_ = has; }
@@ -35,13 +35,20 @@ public:
     bool knows(const std::string& endpoint) const { return roster_.has_endpoint(endpoint); }
 
 private:
+    struct View;
+    std::vector<health::Finding> diagnose(const View& view, const InspectedStatus& group,
+                                          std::int64_t now_ms);
     std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
     std::uint32_t expected_size(const InspectedStatus& response, bool is_coordinated);
 
     bool hides_data_;
     Roster roster_;
-    NetworkPaths paths_;
-    std::uint32_t most_alive_ = 0;  ///< the peak number of members of a leaderless group
+    Json paths_;  ///< changes once per second, so that its numbers do not flicker
+    std::int64_t paths_second_ = -1;
+    /// When each faulty path was first reported, by the cause of its finding.
+    std::map<std::string, std::int64_t> faulty_since_ms_;
+    Json last_data_ = Json::object();  ///< the last known `machines` and `budgets`
+    std::uint32_t most_alive_ = 0;     ///< the peak number of members of a leaderless group
     bool coordinated_ = true;
     bool was_formed_ = false;
     bool has_switchovers_ = false;

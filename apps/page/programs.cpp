@@ -7,7 +7,6 @@
 namespace quorate::apps::page {
 
 using standby::ProgramState;
-using standby::Redundancy;
 
 Json describe_standby(const std::optional<standby::Assessment>& assessment) {
     Json json{{"redundancy", "unknown"},
@@ -34,40 +33,6 @@ void add_program_of(const MemberInfo& member, const GroupStatus& group, Json& de
     program->last_exit = as_text(program->last_exit);
     program->fence.problem = as_text(program->fence.problem);
     standby::add_program(described, *program);
-}
-
-void find_program_outage(const standby::Assessment& assessment, Findings& findings) {
-    if (assessment.redundancy != Redundancy::down) return;
-    findings.critical("No program is active", "No program is active to drive the output.");
-    if (assessment.needs_tie_breaker) {
-        findings.critical("",
-                          "A member without a program holds the lease, although a program is "
-                          "ready. Set the option tie_breaker (--tie-breaker) on that member.");
-    }
-}
-
-void find_program_warnings(const standby::Assessment& assessment, const GroupStatus& group,
-                           Findings& findings) {
-    if (assessment.redundancy == Redundancy::degraded && assessment.ready.empty()) {
-        findings.add("warning", "No standby is ready",
-                     "No standby is ready to take over from " + as_text(assessment.active) + '.');
-    }
-    for (const MemberInfo& member : group.members) {
-        const auto program = standby::program_of(member, group);
-        // A member that does not respond has a warning of its own.
-        if (!program || !member.alive) continue;
-        const std::string name = as_text(member.name);
-        if (!program->fence.problem.empty())
-            findings.warning("The fence of " + name + ": " + as_text(describe(program->fence)) +
-                             '.');
-        if (program->state == ProgramState::failed) {
-            findings.warning(name + " has failed" + (program->reason.empty() ? "" : ": ") +
-                             as_text(program->reason) + '.');
-        } else if (program->state == ProgramState::maintenance &&
-                   assessment.redundancy != Redundancy::good) {
-            findings.warning(name + " is in maintenance.");
-        }
-    }
 }
 
 Json describe_switchovers(const standby::Switchovers& history) {

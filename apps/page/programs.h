@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "apps/page/findings.h"
+#include "apps/common/event_output.h"
 #include "standby/json.h"
 
 namespace quorate::apps::page {
@@ -15,12 +15,6 @@ Json describe_standby(const std::optional<standby::Assessment>& assessment);
 /// Adds the program's fields to `described` if `member` runs a program. The program of a member
 /// that is no longer in `group` counts as failed.
 void add_program_of(const MemberInfo& member, const GroupStatus& group, Json& described);
-
-/// Adds a critical problem if no program is active.
-void find_program_outage(const standby::Assessment& assessment, Findings& findings);
-/// Adds a warning if no standby is ready, and one for each program that is out of service.
-void find_program_warnings(const standby::Assessment& assessment, const GroupStatus& group,
-                           Findings& findings);
 
 /// Returns the field `switchovers` of /data, newest first.
 Json describe_switchovers(const standby::Switchovers& history);

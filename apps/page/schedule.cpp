@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/common/path_output.h"
+#include "health/diagnosis.h"
 
 namespace quorate::apps::page {
 
@@ -13,10 +13,10 @@ bool is_suspect(const StatusSample& sample, const InspectedStatus& best) {
     if (!sample.response) return true;
     const GroupStatus& own = sample.response->status;
     const auto leads_to_it = [&own](const PathStatus& path) {
-        return path.id == own.id && is_faulty(path);
+        return path.id == own.id && health::is_faulty(path);
     };
     return own.leader != best.status.leader || std::ranges::any_of(best.paths, leads_to_it) ||
-           std::ranges::any_of(sample.response->paths, is_faulty);
+           std::ranges::any_of(sample.response->paths, health::is_faulty);
 }
 
 }  // namespace

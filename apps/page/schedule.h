@@ -1,4 +1,4 @@
-// Decides which members to query (docs/decisions/016-live-page.md). This code does no I/O.
+// Decides which members to query (docs/decisions/monitoring.md). This code does no I/O.
 //
 // A status lists all members, so querying all of them at a fixed rate would cost the square of the
 // group's size. Instead, each step selects:

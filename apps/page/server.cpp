@@ -8,7 +8,7 @@
 #include "apps/page/listeners.h"
 #include "apps/page/text.h"
 #include "http/server.h"
-#include "support/address_lookup.h"
+#include "support/host_text.h"
 
 namespace quorate::apps::page {
 
@@ -58,7 +58,8 @@ public:
     /// `name` is empty if the request has no Host header, which browsers always send.
     bool allows(const std::string& name) const {
         if (!is_enabled_ || name.empty() || names_.contains(name)) return true;
-        return on_loopback_ ? is_loopback(name) : support::is_numeric_host(without_brackets(name));
+        return on_loopback_ ? support::is_loopback(name)
+                            : support::is_numeric_host(support::without_brackets(name));
     }
 
 private:

@@ -1,8 +1,7 @@
 #include "apps/page/text.h"
 
-#include <cstdio>
-
 #include "apps/common/event_output.h"
+#include "support/hex.h"
 #include "support/safe_text.h"
 #include "support/utf8.h"
 
@@ -20,9 +19,11 @@ std::string as_text(std::string_view bytes, std::size_t longest) {
             at = end;
             continue;
         }
-        char escaped[8];
-        std::snprintf(escaped, sizeof escaped, "\\x%02x", static_cast<unsigned char>(bytes[at]));
-        text += bytes[at] == '\n' ? "\\n" : escaped;
+        if (bytes[at] == '\n') {
+            text += "\\n";
+        } else {
+            support::append_hex(text += "\\x", static_cast<unsigned char>(bytes[at]), 2);
+        }
         ++at;
     }
     return text;
@@ -30,17 +31,6 @@ std::string as_text(std::string_view bytes, std::size_t longest) {
 
 std::string name_of(const std::string& name, MemberId id) {
     return name.empty() ? short_id(id.hex()) : as_text(name);
-}
-
-std::string some_of(const std::vector<std::string>& names) {
-    const std::size_t named = names.size() <= 4 ? names.size() : 3;
-    std::string text;
-    for (std::size_t i = 0; i < named; ++i) {
-        if (i > 0) text += i + 1 < names.size() ? ", " : " and ";
-        text += names[i];
-    }
-    if (named < names.size()) text += " and " + std::to_string(names.size() - named) + " more";
-    return text;
 }
 
 }  // namespace quorate::apps::page

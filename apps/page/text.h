@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "quorate/id.h"
 
@@ -17,8 +16,5 @@ std::string as_text(std::string_view bytes, std::size_t longest = 256);
 
 /// Returns a member's name as displayable text, or the first digits of its id if the name is empty.
 std::string name_of(const std::string& name, MemberId id);
-
-/// Joins names into a short list: "ada", "ada and bob", "ada, bob, cleo and 7 more".
-std::string some_of(const std::vector<std::string>& names);
 
 }  // namespace quorate::apps::page

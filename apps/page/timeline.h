@@ -24,11 +24,19 @@ public:
 private:
     using Leadership = std::pair<MemberId, std::uint64_t>;  ///< a leader and its term
 
+    /// A time in which the page saw no leader.
+    struct Gap {
+        Leadership next;
+        std::int64_t from_ms = 0;
+        std::int64_t to_ms = 0;
+        bool interrupts = false;  ///< true if `next` also came before it
+        bool is_known = false;    ///< false if only the page may have been cut off
+    };
+
     Leadership latest_;  ///< the last one that was observed
     std::optional<std::int64_t> leaderless_since_ms_;
-    /// How long the page saw no leader before each recent leadership, oldest first. Durations do
-    /// not depend on the offset between the page's clock and the members'.
-    std::vector<std::pair<Leadership, std::int64_t>> gaps_ms_;
+    bool has_seen_leaderless_ = false;  ///< true if a member has responded since then
+    std::vector<Gap> gaps_;             ///< oldest first
 };
 
 }  // namespace quorate::apps::page

@@ -1,13 +1,14 @@
 #include "apps/page/watch.h"
 
 #include <algorithm>
+#include <fstream>
 #include <functional>
 #include <system_error>
 #include <utility>
 
 #include "apps/common/option_words.h"
 #include "apps/page/hidden_data.h"
-#include "apps/page/listeners.h"
+#include "support/host_text.h"
 
 namespace quorate::apps::page {
 
@@ -32,8 +33,7 @@ constexpr std::size_t max_pollers = 128;
 /// Converts the times of actions from CLOCK_MONOTONIC to CLOCK_REALTIME if the member at `endpoint`
 /// runs on this host. The offset between these clocks is unknown for any other host.
 void convert_due_times(const std::string& endpoint, std::vector<PollRecord>& polls) {
-    const std::size_t host = endpoint.rfind('/') + 1;
-    if (!is_loopback(endpoint.substr(host, endpoint.rfind(':') - host))) return;
+    if (!support::is_loopback(support::host_in(endpoint))) return;
     const Duration offset = std::chrono::system_clock::now().time_since_epoch() -
                             std::chrono::steady_clock::now().time_since_epoch();
     for (PollRecord& poll : polls) {
@@ -53,9 +53,10 @@ bool Watch::rest(const std::stop_token& stop, Duration time) {
     return !stop.stop_requested();
 }
 
-Watch::Watch(InspectorOptions first, Board& board, bool shows_data)
+Watch::Watch(InspectorOptions first, Board& board, bool shows_data, std::string state_directory)
     : first_(std::move(first)),
       hides_data_(first_.security.enabled() && !shows_data),
+      state_directory_(std::move(state_directory)),
       board_(board),
       present_(hides_data_),
       group_(first_.group),
@@ -289,6 +290,22 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
     }
 }
 
+/// Reads the file at the first call, and then writes it after each change. A failure is ignored,
+/// because it costs only the warnings of a later process.
+void Watch::keep_warnings(const std::string& group, std::int64_t now_ms) {
+    // A page that hides topics must not read those that another page has stored.
+    std::string name = (hides_data_ ? "hidden-warnings-" : "warnings-") + group;
+    std::ranges::replace(name, '/', '_');
+    const std::string path = state_directory_ + '/' + name;
+    std::ifstream file;
+    if (saved_.empty()) file.open(path);
+    Lock lock(mutex_);
+    if (file.is_open()) history_.restore(file);
+    const std::string before = std::exchange(saved_, history_.save(now_ms));
+    lock.unlock();
+    if (!before.empty() && saved_ != before) std::ofstream(path) << saved_;
+}
+
 void Watch::compose() {
     const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
     const std::int64_t now_ms = since_1970 / 1ms;
@@ -299,11 +316,12 @@ void Watch::compose() {
     history_.observe(all, now_ms);
     if (history_.has_had_leader()) present_.note_former_leader();
     const std::string group = group_;
-    const std::vector<std::string> warnings = history_.warnings(now_ms);
+    const std::vector<health::Finding> warnings = history_.warnings(now_ms);
     present_.set_has_switchovers(has_switchovers_);
     std::optional<History> changed;
     if (std::exchange(shown_history_, history_.version()) != history_.version()) changed = history_;
     lock.unlock();
+    if (!state_directory_.empty() && !group.empty()) keep_warnings(group, now_ms);
     board_.show("group", present_.describe(group, all, warnings, now_ms));
     if (changed) board_.show("history", changed->describe());
 }

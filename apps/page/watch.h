@@ -1,5 +1,5 @@
 // Polls a group's members without joining the group, and keeps a Board up to date
-// (docs/decisions/016-live-page.md).
+// (docs/decisions/monitoring.md).
 //
 //   page::Board board;
 //   const page::Watch watch({.endpoint = "tcp://10.0.0.7:5600"}, board);
@@ -30,7 +30,10 @@ public:
     /// Starts polling. `first` specifies an endpoint to query, or a group to discover. `board` must
     /// outlive this object. The constructor fills `board` with initial values, so it can be served
     /// at once. If `first` has a key, the board gets the application's data only if `shows_data`.
-    Watch(InspectorOptions first, Board& board, bool shows_data = false);
+    /// Warnings about failed actions outlast the process in `state_directory`, unless that is
+    /// empty.
+    Watch(InspectorOptions first, Board& board, bool shows_data = false,
+          std::string state_directory = {});
     /// Stops the threads, and waits for pending queries.
     ~Watch();
     Watch(const Watch&) = delete;
@@ -93,6 +96,7 @@ private:
     void show_no_registry(const std::string& why);
     void show_switchovers(const std::string& data);
     void compose();
+    void keep_warnings(const std::string& group, std::int64_t now_ms);
     std::vector<StatusSample> take_samples();
     const StatusSample* choose_source(const std::vector<StatusSample>& all) const;
     void request_queries(const std::vector<StatusSample>& all);
@@ -102,11 +106,13 @@ private:
     const InspectorOptions first_;
     /// True if node data, topics and the application's properties must not reach `board_`.
     const bool hides_data_;
+    const std::string state_directory_;
     Board& board_;
     // Used only by `composer_` once that thread has started:
     Present present_;
     Schedule schedule_;
     std::uint64_t shown_history_ = 0;
+    std::string saved_;  ///< the last result of History::save(); empty until the file was read
 
     std::mutex mutex_;   ///< Guards the fields below. Never held during a query to a member.
     std::string group_;  ///< the group's name; if not given, set by the first response

@@ -38,8 +38,7 @@ std::string add_member_config(po::variables_map& map) {
     po::variables_map file;
     parts.front().store(file, described);
     const auto copy = [&](const std::string& option) {
-        const bool is_given = line.has(option) && !map[option].defaulted();
-        if (!is_given && file.count(option) > 0 && !file[option].defaulted())
+        if (!line.is_given(option) && Values{file}.is_given(option))
             map.insert_or_assign(option, file[option]);
     };
     for (const char* option : {"group", "key", "authorized-keys", "token-file", "trust-network"})

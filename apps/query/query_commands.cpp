@@ -7,8 +7,9 @@
 
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
+#include "apps/common/verdict.h"
 #include "apps/query/known_nodes.h"
-#include "apps/query/peer_paths.h"
+#include "apps/query/peer_findings.h"
 #include "apps/query/query_options.h"
 #include "apps/query/query_output.h"
 #include "apps/query/query_runner.h"
@@ -102,9 +103,11 @@ int status_command(const Arguments& arguments) {
                        } else {
                            const Screen screen = Screen::of(STDOUT_FILENO);
                            std::cout << readable_status(*answer, screen);
+                           auto findings = health::diagnose(*answer);
                            // A probe must not wait for unreachable peers.
                            if (!options.ready)
-                               std::cout << readable_peer_paths(*answer, options.inspector, screen);
+                               std::cout << diagnose_peers(*answer, options.inspector, findings);
+                           std::cout << readable_verdict(std::move(findings), screen);
                        }
                        return options.ready ? check_ready(*answer) : Result<>(Done{});
                    });

@@ -8,7 +8,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
-#include "apps/common/security_options.h"
+#include "apps/common/table_options.h"
 #include "apps/query/member_config.h"
 #include "apps/registry/registry_tool.h"
 
@@ -82,14 +82,15 @@ OptionGroups inspect_options(const std::string& name) {
             ("dry-run", po::bool_switch(), "import, copy, rm --recursive: print the changes without applying them");
         // clang-format on
     }
+    po::options_description& discovery =
+        all.add(of_all ? "Discovery" : "Discovery (without --connect)");
     // clang-format off
-    all.add(of_all ? "Discovery" : "Discovery (without --connect)").add_options()
-        ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address of the members' beacon, as HOST:PORT, or off")
-        ("beacon-interface", po::value<std::string>(), "name of the network interface for the beacon (default: all)")
-        ("seed", po::value<std::vector<std::string>>(), "address of a possible member, as tcp://HOST:PORT; may be repeated")
-        ("search-ms", text("3500"), "maximum time to listen for the beacon, in ms, 1 to 600000");
+    add_table_option(discovery, "beacon", "UDP broadcast or multicast address of the members' beacon, as HOST:PORT, or off");
+    add_table_option(discovery, "beacon-interface", "name of the network interface for the beacon (default: all)");
+    add_table_option(discovery, "seed", "address of a possible member, as tcp://HOST:PORT; may be repeated");
+    discovery.add_options()("search-ms", text("3500"), "maximum time to listen for the beacon, in ms, 1 to 600000");
     // clang-format on
-    add_security_options(all.add("Security"));
+    add_table_section(all.add("Security"), "Security");
     if (name == "registry") add_copy_options(all.add("Options for copy only"));
     return all;
 }
@@ -201,14 +202,13 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
 }
 
 void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {
-    inspector.beacon = map["beacon"].as<std::string>();
-    if (inspector.beacon.empty())
-        throw Unusable{"--beacon must not be empty: expected HOST:PORT or off"};
-    if (inspector.beacon == "off") inspector.beacon.clear();
-    if (map.count("beacon-interface") > 0) {
-        inspector.beacon_interface = map["beacon-interface"].as<std::string>();
-    }
-    if (map.count("seed") > 0) inspector.seeds = map["seed"].as<std::vector<std::string>>();
+    GroupSpec unused;
+    MemberOptions member;
+    take_table_options({map}, unused, member);
+    inspector.beacon = member.beacon;
+    inspector.beacon_interface = member.beacon_interface;
+    inspector.seeds = member.seeds;
+    inspector.security = member.security;
     inspector.search_time = milliseconds_in(map, "search-ms", 1);
 }
 
@@ -246,7 +246,6 @@ InspectCommandOptions check_any(const po::variables_map& map) {
         options.to = map["to"].as<std::string>();
         if (options.to.empty()) throw Unusable{"--to must not be empty: expected a member's name"};
     }
-    if (auto problem = load_security(map, options.inspector.security)) throw Unusable{*problem};
     return options;
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <ctime>
 #include <sstream>
 
 #include "apps/common/budget_output.h"
@@ -13,6 +12,8 @@
 #include "apps/common/option_words.h"
 #include "apps/common/path_output.h"
 #include "apps/common/transfer_output.h"
+#include "apps/common/verdict.h"
+#include "apps/common/wall_time.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
@@ -34,17 +35,6 @@ std::string name_in(const std::vector<MemberInfo>& members, MemberId id) {
 std::string who(const std::string& name, MemberId id) {
     if (!id) return "none";
     return name.empty() ? short_id(id) : name + " (" + short_id(id) + ")";
-}
-
-std::string wall_time(std::int64_t realtime_ns) {
-    const std::time_t seconds = realtime_ns / 1'000'000'000;
-    std::tm local{};
-    localtime_r(&seconds, &local);
-    char text[40];
-    const std::size_t length = std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &local);
-    std::snprintf(text + length, sizeof text - length, ".%03ld",
-                  static_cast<long>(realtime_ns / 1'000'000 % 1000));
-    return text;
 }
 
 std::string in_ms(Duration duration) {
@@ -142,31 +132,6 @@ std::string readable_standby(const GroupStatus& status, const Screen& screen) {
     return text;
 }
 
-/// Returns the lines of `quorate status` about missing and refused members, if there are any.
-std::string readable_missing(const InspectedStatus& inspected, const Screen& screen) {
-    std::string names;
-    std::string refusals;
-    for (const MissingMember& member : inspected.missing_members) {
-        const std::string one = member.name + " at " + member.endpoint;
-        names += (names.empty() ? "" : ", ") + one;
-        if (member.problem.empty()) continue;
-        refusals += "spec         " +
-                    screen.paint(Colour::red, one + ": " + translate_option_names(member.problem)) +
-                    '\n';
-    }
-    if (inspected.missing == 0) return refusals;
-    const std::size_t named = inspected.missing_members.size();
-    std::string line = std::to_string(inspected.missing) + " of " +
-                       std::to_string(inspected.status.size) +
-                       (named > inspected.missing ? ", among " : ": ") + names;
-    if (named < inspected.missing) {
-        line += (named == 0 ? "" : ", and ") + std::to_string(inspected.missing - named) +
-                (inspected.missing - named == 1 ? " whose name" : " whose names") +
-                " this member does not know";
-    }
-    return "missing      " + screen.paint(Colour::yellow, line) + '\n' + refusals;
-}
-
 }  // namespace
 
 bool is_stale(const GroupStatus& status) {
@@ -237,7 +202,7 @@ Json describe_status(const InspectedStatus& inspected) {
               member.problem.empty() ? Json() : Json(translate_option_names(member.problem))}});
     }
     if (!inspected.machines.empty()) json["machines"] = describe_machines(inspected.machines);
-    if (!inspected.budgets.empty()) json["budgets"] = describe_budgets(inspected.budgets);
+    if (!inspected.budgets.empty()) json["budgets"] = describe_budgets(inspected);
     json["leader_name"] = name_in(inspected.status.members, inspected.status.leader);
     if (!inspected.status.beacon_problem.empty()) {
         json["beacon_problem"] = inspected.status.beacon_problem;
@@ -260,6 +225,7 @@ Json describe_status(const InspectedStatus& inspected) {
             {"active", assessed->active.empty() ? Json() : Json(assessed->active)},
             {"ready", assessed->ready}};
     }
+    json.update(describe_verdict(health::diagnose(inspected)));
     return json;
 }
 
@@ -287,79 +253,28 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
          << "may_fail     " << status.may_fail << '\n'
          << "size         " << status.size << (status.pair ? ", a pair" : "") << '\n'
-         << "members      " << status.members.size() << '\n'
-         << readable_missing(inspected, screen);
+         << "members      " << status.members.size() << '\n';
     if (is_stale(status)) text << "stale        " << judged(false, stale_view) << '\n';
     text << readable_standby(status, screen);
     for (const MemberInfo& member : status.members) {
         if (standby::is_tie_breaker(member)) text << "tie-breaker  " << member.name << '\n';
     }
-    if (!status.beacon_problem.empty())
-        text << "beacon       " << support::escaped(status.beacon_problem) << '\n';
-    if (!status.waiting_for.empty()) {
-        text << "waiting      " << judged(false, translate_option_names(status.waiting_for))
-             << '\n';
-    } else if (!status.leader && !is_leaderless) {
-        text << "waiting      " << judged(false, "for a leader: start or reconnect the others")
-             << '\n';
-    }
-    if (!status.other_leader.empty()) {
-        text << "other leader "
-             << judged(false, status.other_leader +
-                                  " leads another group with this name: stop or "
-                                  "rename the one that does not belong here")
-             << '\n';
-    }
-    if (status.silent_holder) {
-        text << "silent       "
-             << judged(false, who(name_in(status.members, status.leader), status.leader) +
-                                  " keeps the lease, although its component has made no call for "
-                                  "10 s: move the lease with `quorate switchover`, or state "
-                                  "component_timeout in the program")
-             << '\n';
-    }
-    if (status.clock_offset) {
-        const bool is_off = is_clock_off(status);
-        text << "clock        " << judged(!is_off, readable_clock_offset(status))
-             << " from the majority's" << (is_off ? ": check this host's time service\n" : "\n");
-    }
-    if (status.disk_full) text << "disk         full: this member takes no part in decisions\n";
-    if (status.disk_stalled)
-        text << "disk         "
-             << judged(false, "stalled: this member cannot vote or store entries") << '\n';
-    if (!status.keys_differ.empty()) {
-        std::string names;
-        for (const std::string& name : status.keys_differ)
-            names += (names.empty() ? "" : ", ") + name;
-        text << "keys         "
-             << judged(false, "the authorized keys differ on " + names +
-                                  ": add or revoke the same keys on every host")
-             << '\n';
-    }
+    if (status.clock_offset)
+        text << "clock        " << readable_clock_offset(status) << " from the majority's\n";
     for (const MachineStatus& machine : inspected.machines) {
         text << "machine      " << readable_machine(machine) << '\n';
-        for (const ReplicaStatus& replica : machine.replicas) {
-            text << "  replica    "
-                 << judged(replica.current && replica.problem.empty(), readable_replica(replica))
-                 << '\n';
-        }
+        for (const ReplicaStatus& replica : machine.replicas)
+            text << "  replica    " << support::escaped(readable_replica(replica)) << '\n';
     }
     for (const BudgetStatus& budget : inspected.budgets) {
         text << "budget       " << readable_budget(budget) << '\n';
-        for (const HolderStatus& holder : budget.holders)
-            text << "  holder     "
-                 << judged(!holder.hung && holder.problem.empty(), readable_holder(holder)) << '\n';
+        for (const health::Holder& holder : health::holders_of(budget, status))
+            text << "  holder     " << support::escaped(readable_holder(holder)) << '\n';
     }
     for (const TransferStatus& transfer : inspected.transfers)
         text << "transfer     " << readable_transfer(transfer) << '\n';
-    if (!inspected.datagram_problem.empty())
-        text << "datagrams    "
-             << screen.paint(Colour::red, support::escaped(inspected.datagram_problem)) << '\n';
-    for (const PathStatus& path : inspected.paths) {
-        const std::string line = "to " + readable_path(path);
-        text << "path         " << (is_faulty(path) ? screen.paint(Colour::red, line) : line)
-             << '\n';
-    }
+    for (const PathStatus& path : inspected.paths)
+        text << "path         to " << readable_path(path) << '\n';
     return text.str();
 }
 
@@ -497,7 +412,7 @@ std::string readable_polls(const InspectedPolls& inspected) {
     if (inspected.polls.empty()) return "this member has seen no polls\n";
     std::ostringstream text;
     for (const PollRecord& poll : inspected.polls) {
-        text << wall_time(poll.opened_ns)
+        text << (poll.opened_ns != 0 ? wall_time(poll.opened_ns) : "before the restart")
              << (poll.subject == Subject::action ? "  action " : "  vote ")
              << apps::short_id(poll.poll.hex()) << ' '
              << support::escaped(describe_bytes(poll.topic).dump())

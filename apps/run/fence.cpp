@@ -5,6 +5,7 @@
 
 #include "apps/run/children.h"
 #include "apps/run/processes.h"
+#include "support/milliseconds.h"
 #include "support/reserved_properties.h"
 
 namespace quorate::apps {
@@ -18,10 +19,6 @@ constexpr Duration check_ahead = std::chrono::seconds(2);
 
 constexpr const char* cannot_kill =
     "the --fence command has timed out, but cannot be killed: waiting for its processes";
-
-std::string milliseconds_of(Duration time) {
-    return std::to_string(time.count() / 1'000'000) + " ms";
-}
 
 }  // namespace
 
@@ -154,10 +151,10 @@ void Fence::on_success(Duration now, Group& group) {
     print("succeeded");
     // A pause of up to half a delay keeps the rank, and shortens the lead over the other member.
     if (now - started_at_ > plan_.fence_delay / 2) {
-        output_.complain("the --fence command took " + milliseconds_of(now - started_at_) +
+        output_.complain("the --fence command took " + support::in_ms(now - started_at_) +
                          ", so a cut cable could switch both machines off: increase "
                          "--fence-delay to twice that time or more; it is " +
-                         milliseconds_of(plan_.fence_delay));
+                         support::in_ms(plan_.fence_delay));
     }
     step_ = Step::continuing;
     const Request request = group.continue_alone([this](const RequestDone& done) {
@@ -173,7 +170,7 @@ std::string Fence::describe_failure(const std::optional<GuardReport>& result) co
     if (plan_.fence_deadline - started_at_ == plan_.fence_timeout)
         return hook_problem("--fence", std::nullopt, plan_.fence_timeout);
     return "the --fence command failed to finish within this member's turn of " +
-           milliseconds_of(plan_.fence_delay) + ": set --fence-delay to twice its run time";
+           support::in_ms(plan_.fence_delay) + ": set --fence-delay to twice its run time";
 }
 
 void Fence::fail(Duration now, const std::string& problem) {

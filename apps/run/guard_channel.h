@@ -1,7 +1,7 @@
-// The protocol between the two processes of `quorate run` (docs/decisions/013). The *member* takes
-// part in the group (run_session.h). Its *guard* is the parent of the user's program, and stops the
-// program in time even if the member fails (guard.h). An *activation* is one period in which the
-// program may act under the member's lease.
+// The protocol between the two processes of `quorate run` (docs/decisions/leases.md). The *member*
+// takes part in the group (run_session.h). Its *guard* is the parent of the user's program, and
+// stops the program in time even if the member fails (guard.h). An *activation* is one period in
+// which the program may act under the member's lease.
 //
 // The processes communicate over a socket pair. The member sends a ProgramPlan and then
 // GuardOrders; the guard sends GuardReports. Invariant: the messages `ready`, `begin` and

@@ -4,9 +4,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 
 #include "apps/run/connection_tracker.h"
+#include "support/real_time_remedy.h"
 
 namespace quorate::apps {
 
@@ -73,8 +75,9 @@ Finding examine_deadline(int guard_priority, int program_priority, const KillTim
     return {"guard", Verdict::warning, what,
             "A program that busy-polls at the guard's priority or above can outlive its lease.",
             is_top ? "Run the program below priority 99."
-                   : "Grant quorate CAP_SYS_NICE, or raise RLIMIT_RTPRIO (ulimit -r, LimitRTPRIO=) "
-                     "above the program's priority."};
+                   : "Give the guard a priority above the program's: " +
+                         support::real_time_remedy(std::max(guard_priority, program_priority) + 1) +
+                         '.'};
 }
 
 std::vector<Finding> examine_guard() {

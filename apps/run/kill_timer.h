@@ -4,7 +4,7 @@
 //
 // Linux has no API for such a timer, so it is built from a TCP socket that is connected to itself
 // on the loopback interface. TCP pacing holds one byte back until the deadline, and the byte's
-// arrival raises the socket's O_ASYNC signal (docs/decisions/018).
+// arrival raises the socket's O_ASYNC signal (docs/decisions/leases.md).
 #pragma once
 
 #include <sys/types.h>

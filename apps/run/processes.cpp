@@ -14,6 +14,7 @@
 #include <system_error>
 
 #include "apps/common/subcommand.h"
+#include "support/milliseconds.h"
 
 namespace quorate::apps {
 
@@ -179,8 +180,7 @@ std::string describe_exit(int status) {
 std::string hook_problem(const std::string& option, std::optional<int> status, Duration timeout) {
     return "the " + option + " command failed" +
            (status ? " with " + describe_exit(*status)
-                   : " to finish within " + std::to_string(timeout.count() / 1'000'000) +
-                         " ms (--hook-timeout)");
+                   : " to finish within " + support::in_ms(timeout) + " (--hook-timeout)");
 }
 
 SelfKillTimer::SelfKillTimer() {

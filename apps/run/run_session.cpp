@@ -11,6 +11,7 @@
 #include "apps/common/descriptor.h"
 #include "apps/run/children.h"
 #include "apps/run/monitor.h"
+#include "support/milliseconds.h"
 #include "support/threaded_file.h"
 
 namespace quorate::apps {
@@ -498,7 +499,7 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     if (needs_room && lease_left <= times.stop_within + room) return;
     if (stop_within_ && times.stop_within < std::min(*stop_within_, plan_.stop_within)) {
         output_.complain("--stop-within is shortened: the group's new timing allows at most " +
-                         std::to_string(times.stop_within.count() / 1'000'000) + " ms");
+                         support::in_ms(times.stop_within));
     }
     timing_ = timing;
     plan_.stop_within = times.stop_within;

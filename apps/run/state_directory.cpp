@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "support/hex.h"
 #include "support/number.h"
 #include "support/threaded_file.h"
 
@@ -60,12 +61,11 @@ std::string lasting_name(const MemberCommandOptions& options) {
 
 /// Percent-encodes the characters that a path or STATE_DIRECTORY would interpret.
 std::string as_directory_name(std::string_view name) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
     std::string encoded;
     for (const char each : name) {
         if (each == '/' || each == ':' || each == '%' || (each == '.' && encoded.empty())) {
             const auto code = static_cast<unsigned char>(each);
-            encoded += {'%', digits[code / 16], digits[code % 16]};
+            support::append_hex(encoded += '%', code, 2, support::upper_case_hex);
         } else {
             encoded += each;
         }
@@ -83,18 +83,24 @@ bool is_usable_directory(const std::filesystem::path& directory) {
 
 }  // namespace
 
-bool use_default_state_directory(const MemberCommandOptions& options) {
-    const std::string name = lasting_name(options);
-    if (name.empty() || !support::listed_state_directories().empty()) return false;
+std::string default_state_directory(const std::string& name, bool creates) {
     const std::filesystem::path home = find_state_home();
-    if (home.empty() || home.native().find(':') != std::string::npos) return false;
+    if (home.empty() || home.native().find(':') != std::string::npos) return {};
     const std::filesystem::path directory = home / "quorate" / as_directory_name(name);
-    if (options.groups.front().member.data_dir.empty()) {
+    if (creates) {
         std::filesystem::path prefix;
         for (const std::filesystem::path& part : directory)
             mkdir((prefix /= part).c_str(), S_IRWXU);
     }
-    return is_usable_directory(directory) && setenv("STATE_DIRECTORY", directory.c_str(), 1) == 0;
+    return is_usable_directory(directory) ? directory.string() : "";
+}
+
+bool use_default_state_directory(const MemberCommandOptions& options) {
+    const std::string name = lasting_name(options);
+    if (name.empty() || !support::listed_state_directories().empty()) return false;
+    const std::string directory =
+        default_state_directory(name, options.groups.front().member.data_dir.empty());
+    return !directory.empty() && setenv("STATE_DIRECTORY", directory.c_str(), 1) == 0;
 }
 
 }  // namespace quorate::apps

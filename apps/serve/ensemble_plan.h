@@ -1,5 +1,5 @@
 // Pure functions that compute a server's next step towards the ensemble that /zookeeper/config
-// lists (docs/decisions/014-ensemble-in-the-registry.md).
+// lists (docs/decisions/registry.md).
 //
 // Invariant: no step costs the group its quorum. The size grows by one at a time, and only once the
 // group has as many participants as its size. Participants leave one at a time, and only while no

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "apps/common/command_line.h"
-#include "apps/common/option_values.h"
-#include "apps/common/option_words.h"
+#include "support/option_table.h"
 
 namespace quorate::apps {
 
@@ -17,6 +15,7 @@ using namespace std::chrono_literals;
 
 /// GroupSpec::refound_after bounds election_max, and must be equal on servers of all releases.
 constexpr Duration max_election_timeout = *GroupSpec{}.refound_after;
+constexpr Duration max_peer_timeout(support::find_option("peer-timeout-ms")->range.max);
 
 }  // namespace
 
@@ -43,12 +42,14 @@ void add_timing_options(po::options_description& described) {
     // clang-format on
 }
 
-std::optional<Timing> take_timing_options(const po::variables_map& map, const Timing& derived) {
-    Timing timing = derived;
-    const bool is_stated = take_timing(Values{map}, timing, max_election_timeout);
-    if (const auto problem = find_problem(GroupSpec{.timing = timing}))
-        throw Unusable{translate_option_names(problem->message)};
-    return is_stated ? std::optional(timing) : std::nullopt;
+bool check_timing_options(const Values& values, const Timing& timing) {
+    bool is_stated = values.has("profile") || values.has("peer-timeout-ms");
+    for (const char* option : {"heartbeat-ms", "election-min-ms", "election-max-ms"}) {
+        if (values.has(option)) number_in(values, option, 1, max_election_timeout / 1ms);
+        is_stated |= values.has(option);
+    }
+    refuse_problem(find_problem(GroupSpec{.timing = timing}));
+    return is_stated;
 }
 
 std::string retime_arguments(const Timing& timing) {

@@ -1,12 +1,12 @@
 // Computes the timing with which `quorate serve` founds a new ensemble. An existing ensemble keeps
-// its own (docs/decisions/050-timing-of-an-ensemble.md).
+// its own (docs/decisions/registry.md).
 #pragma once
 
 #include <boost/program_options.hpp>
 #include <cstdint>
-#include <optional>
 #include <string>
 
+#include "apps/common/option_values.h"
 #include "quorate/spec.h"
 
 namespace quorate::apps {
@@ -17,10 +17,9 @@ Timing timing_of_ticks(Duration tick, std::uint32_t sync_limit);
 
 /// Adds the options that override that timing.
 void add_timing_options(boost::program_options::options_description& described);
-/// Returns `derived` with those options applied, or nullopt if none is given. Throws Unusable if an
-/// option or the result is invalid.
-std::optional<Timing> take_timing_options(const boost::program_options::variables_map& map,
-                                          const Timing& derived);
+/// Returns whether any of those options is given. Throws Unusable if `timing`, to which they have
+/// been applied, is invalid for an ensemble.
+bool check_timing_options(const Values& values, const Timing& timing);
 
 /// Returns `timing` as the arguments of the command `retime`.
 std::string retime_arguments(const Timing& timing);

@@ -16,8 +16,8 @@
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
 #include "apps/common/option_words.h"
-#include "apps/common/security_options.h"
 #include "apps/common/subcommand.h"
+#include "apps/common/table_options.h"
 #include "apps/member/service_manager.h"
 #include "apps/member/slow_stop.h"
 #include "apps/serve/ensemble_manager.h"
@@ -34,16 +34,18 @@ namespace {
 
 OptionGroups serve_options() {
     OptionGroups all;
+    po::options_description& options = all.add("Options");
     // clang-format off
-    all.add("Options").add_options()
+    options.add_options()
         ("help,h", "print this help and exit")
-        ("metrics", po::value<std::string>(), "serve Prometheus metrics at http://HOST:PORT/metrics; takes HOST:PORT (port 0 picks a free port) or off (default: the metricsProvider settings in FILE, or off)")
-        ("trust-refusals", po::value<bool>()->default_value(true, "true"), "true: a refused connection proves that a peer is dead, which speeds up a failover; false: for networks in which a firewall or proxy can refuse connections")
-        ("auto-repair", po::bool_switch(), "if dataDir is damaged, outdated or cloned, wait until the other servers have a leader, then set it aside and rejoin")
+        ("metrics", po::value<std::string>(), "serve Prometheus metrics at http://HOST:PORT/metrics; takes HOST:PORT (port 0 picks a free port) or off (default: the metricsProvider settings in FILE, or off)");
+    add_table_option(options, "trust-refusals");
+    add_table_option(options, "auto-repair", "if dataDir is damaged, outdated or cloned, wait until the other servers have a leader, then set it aside and rejoin");
+    options.add_options()
         ("log", po::value<std::string>()->default_value("info"), "level of the log on standard error: off, error, warning, info, debug or trace; or per module, as MODULE=LEVEL,...");
     // clang-format on
     add_timing_options(all.add("Timing of a new ensemble"));
-    add_security_options(all.add("Keys for the ports between servers"));
+    add_table_section(all.add("Keys for the ports between servers"), "Security");
     return all;
 }
 
@@ -246,10 +248,6 @@ void open_ports(ZooConfig& config) {
 /// Returns the exit status. Throws Unusable if an option is invalid.
 int serve(const po::variables_map& options) {
     const Values given{options};
-    const auto levels = parse_log_levels(given.text("log"));
-    if (!levels) refuse("log", "is invalid: " + levels.error().message);
-    Security security;
-    if (const auto problem = load_security(options, security)) throw Unusable{*problem};
     if (!given.has("file") || given.text("file").empty())
         throw Unusable{"no configuration file was given: run quorate serve FILE"};
 
@@ -257,8 +255,9 @@ int serve(const po::variables_map& options) {
     // signal must be able to terminate the process during that read.
     auto config = read_zoo_config(given.text("file"));
     if (!config) return end_with("serve", config.error());
-    const auto stated_timing = take_timing_options(options, config->spec.timing);
-    if (stated_timing) config->spec.timing = *stated_timing;
+    config->member.log.levels.fill(LogLevel::info);
+    take_table_options(given, config->spec, config->member);
+    const bool states_timing = check_timing_options(given, config->spec.timing);
     if (const auto problem = check_access_to_notes(config->member.data_dir))
         return end_with("serve", *problem);
     const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
@@ -268,17 +267,13 @@ int serve(const po::variables_map& options) {
     }
     for (const std::string& warning : warnings_of(*config))
         complain("serve", "warning: " + warning);
-    config->member.trust_refusals = options["trust-refusals"].as<bool>();
-    config->member.auto_repair = options["auto-repair"].as<bool>();
-    config->member.security = security;
     config->member.leave_timeout = Duration::max();
     open_ports(*config);
-    config->serve.log = config->member.log = {.levels = *levels};
+    config->serve.log = config->member.log;
     const std::string metrics_address =
         given.has("metrics") ? given.text("metrics") : config->metrics;
     std::optional<int> code;
-    while (!code)
-        code = Serving(*config, stated_timing.has_value(), metrics_address, signals).run();
+    while (!code) code = Serving(*config, states_timing, metrics_address, signals).run();
     close(signals);
     return *code;
 }

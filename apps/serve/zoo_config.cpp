@@ -218,7 +218,7 @@ void take_tls(ZooSettings& settings, ServeTls& tls) {
     if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
         settings.refuse("ssl.clientAuth", "must be need, want or none, not " + quoted(wanted));
     }
-    // The store types are ignored, because the format is derived from the file name.
+    // The store types are ignored, because the contents of a file determine its format.
     settings.take("ssl.keyStore.type");
     settings.take("ssl.trustStore.type");
 }

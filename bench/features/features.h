@@ -1,5 +1,5 @@
 // The benchmark `features`: times each feature through each interface at two sizes, and ranks the
-// results by how much more the cost grows than the work (docs/reference/benchmarks.md).
+// results by how much more the cost grows than the work (bench/README.md).
 //
 // To add a feature, give it a row in table.cpp, and an operation of the same name in each interface
 // that has it: through_*.cpp and python/quorate/_bench_features.py.

@@ -1,4 +1,4 @@
-// Defines the byte sequences that requests accept in addition to std::string and Payload.
+// Defines ByteArgument, the parameter through which a request accepts bytes.
 //
 //   group.send("reset");                                    // a zero-terminated string
 //   group.send(std::string_view(buffer, length));
@@ -9,6 +9,8 @@
 
 #include <concepts>
 #include <cstddef>
+#include <initializer_list>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -40,33 +42,61 @@ concept ByteView = !std::is_convertible_v<const T&, Payload> &&
                    (std::is_convertible_v<const T&, std::string_view> ||
                     (detail::ByteRange<T> && !std::is_convertible_v<const T&, std::string>));
 
-namespace detail {
-
-template <ByteView T>
-std::string_view view_of(const T& bytes) {
-    if constexpr (std::is_convertible_v<const T&, std::string_view>) {
-        return bytes;
-    } else {
-        return {reinterpret_cast<const char*>(std::data(bytes)), std::size(bytes)};
+/// A request's message, topic or command. It converts implicitly from a ByteView, from a Payload, and from anything that
+/// converts to std::string. Use it only as a parameter, because it may refer to the caller's memory.
+///
+/// A message of more than preallocated_message_bytes is copied, unless it is a Payload or a std::string rvalue.
+class ByteArgument {
+public:
+    ByteArgument() = default;
+    template <class T>
+        requires ByteView<std::remove_cvref_t<T>> || std::is_convertible_v<T, Payload> ||
+                 std::is_convertible_v<T, std::string_view> || std::is_convertible_v<T, std::string>
+    ByteArgument(T&& bytes) {  // NOLINT(bugprone-forwarding-reference-overload): the constraint excludes this class
+        if constexpr (std::is_convertible_v<T, Payload>) {
+            payload_ = implicitly<Payload>(std::forward<T>(bytes));
+            view_ = payload_.view();
+        } else if constexpr (std::is_convertible_v<T, std::string_view> && !std::is_same_v<T, std::string>) {
+            view_ = implicitly<std::string_view>(std::forward<T>(bytes));
+        } else if constexpr (std::is_convertible_v<T, std::string>) {
+            text_ = implicitly<std::string>(std::forward<T>(bytes));
+        } else {
+            view_ = {reinterpret_cast<const char*>(std::data(bytes)), std::size(bytes)};
+        }
     }
-}
+    /// Accepts the arguments of a std::string in braces, such as `{pointer, size}`.
+    template <class... Parts>
+        requires(sizeof...(Parts) > 1 && std::is_constructible_v<std::string, Parts...>)
+    ByteArgument(Parts&&... parts) {
+        if constexpr (std::is_constructible_v<std::string_view, Parts...>) {
+            view_ = std::string_view(std::forward<Parts>(parts)...);
+        } else {
+            text_ = std::string(std::forward<Parts>(parts)...);
+        }
+    }
+    ByteArgument(std::initializer_list<char> bytes) : view_(std::data(bytes), bytes.size()) {}
+    ByteArgument(std::string_view view, std::shared_ptr<const void> owner) : view_(view), payload_(view, std::move(owner)) {}
 
-/// Returns a payload for one request. If the size of `bytes` is at most preallocated_message_bytes,
-/// the payload only refers to the caller's memory, and the request makes the copy. Longer data is
-/// copied here.
-template <ByteView T>
-Payload for_request(const T& bytes) {
-    const std::string_view view = view_of(bytes);
-    if (view.size() <= preallocated_message_bytes) return {view, nullptr};
-    return Payload(std::string(view));
-}
+private:
+    friend class Group;
+    friend class Replicated;
 
-/// Like the overload above, but moves a long string instead of copying it.
-inline Payload for_request(std::string&& text) {
-    if (text.size() <= preallocated_message_bytes) return {text, nullptr};
-    return Payload(std::move(text));
-}
+    // A cast or an assignment would be ambiguous for a type that converts to many others, such as a JSON value.
+    template <class To>
+    static To implicitly(std::type_identity_t<To> value) { return value; }
 
-}  // namespace detail
+    std::string_view view() const { return text_.empty() ? view_ : text_; }
+    /// Returns the payload for one request. A short one is valid only as long as this object, and the request copies it.
+    Payload take() {
+        if (payload_.size() > 0) return std::move(payload_);
+        if (view().size() <= preallocated_message_bytes) return {view(), nullptr};
+        return Payload(text_.empty() ? std::string(view_) : std::move(text_));
+    }
+
+    // The bytes are in text_ or, if that is empty, in view_, which refers to payload_ or to the caller's memory.
+    std::string_view view_;
+    std::string text_;
+    Payload payload_;
+};
 
 }  // namespace quorate

@@ -365,7 +365,7 @@ struct GroupStatus {
     std::optional<Duration> clock_offset = {};
     Duration clock_offset_error{};  ///< bounds the error of that measurement
     /// What this member waits for, and the next step. Equals `join_problem` if that is set. Empty once it has
-    /// joined and has a leader, unless a replica or a mirror withholds the lease: it then names that and its problem.
+    /// joined and has a leader, unless a replica or mirror has failed, or it has led without the lease for election_max.
     /// While the member is leaving, it names the successor for which a slow hand-over waits, or is empty.
     std::string waiting_for = {};
     /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this

@@ -106,6 +106,24 @@ public:
     Group& operator=(const Group&) = delete;
     ~Group();
 
+    // ---- the leader and the members: queries that read what the worker published last ----
+
+    /// Whether this member leads, and no other member can believe that it leads itself. Checks a
+    /// lease against the clock at each call. Lock-free. A new leader commits at once, but gets the
+    /// lease only when the former leader's must have ended: at most election_min later. True holds
+    /// for this moment, not for the next: where a late act does harm, pass fencing_token() along.
+    /// The lease comes with the data: the result is false until dispatch() has brought the component's replicas and
+    /// mirrors, and the registry if the component has read it, up to all that former leaders wrote.
+    /// After a true result, silence alone does not cost the lease, unless MemberOptions::component_timeout is stated.
+    bool am_leader() const;
+    /// The leader that this member knows; none if it knows none. Only am_leader() permits this member to act.
+    MemberId leader() const;
+    /// The agreed roster, this member included once it is in; in the order of their joining.
+    std::vector<MemberInfo> members() const;
+    /// Returns the token of this member's lease while am_leader() is true, and nothing otherwise.
+    /// Lock-free. Send it with each command, so that the receiver can reject a former leader.
+    std::optional<FencingToken> fencing_token() const;
+
     // ---- requests ----
     // Each returns at once. An accepted request is answered exactly once, within 5 s (ask(): within its
     // own timeout), by a RequestDone event. Its completion, if it has one, runs just before the event's
@@ -118,43 +136,22 @@ public:
     // group, ordered, direct) in the order in which they were sent. A receiver drops a former leader's
     // late messages (MemberOptions::drop_stale_leader_messages).
     //
-    // A message is a Payload, a std::string or a ByteView (bytes.h). A control loop passes a view or
+    // A ByteArgument (bytes.h) is text, a range of bytes or a Payload. A control loop passes a view or
     // reuses a Payload, because building a std::string allocates.
 
     /// To every member, this one included. Done: handed to the link of every other member in the
     /// roster.
-    Request send(Payload data, Completion done = {});
-    Request send(std::string text, Completion done = {}) {
-        return send(detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request send(const Bytes& bytes, Completion done = {}) {
-        return send(detail::for_request(bytes), std::move(done));
-    }
+    Request send(ByteArgument data, Completion done = {});
 
     /// To every member through the log, in one order for all. Done: committed, at
     /// RequestDone::index.
-    Request send_ordered(Payload data, Completion done = {});
-    Request send_ordered(std::string text, Completion done = {}) {
-        return send_ordered(detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request send_ordered(const Bytes& bytes, Completion done = {}) {
-        return send_ordered(detail::for_request(bytes), std::move(done));
-    }
+    Request send_ordered(ByteArgument data, Completion done = {});
 
     /// As send_ordered(), for messages that only a leader may send. A member that doesn't lead is
     /// refused, where send_ordered() would forward the message to the leader. Done: committed, in
     /// the term in which this member led.
     /// Further error: not_leader.
-    Request send_ordered_as_leader(Payload data, Completion done = {});
-    Request send_ordered_as_leader(std::string text, Completion done = {}) {
-        return send_ordered_as_leader(detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request send_ordered_as_leader(const Bytes& bytes, Completion done = {}) {
-        return send_ordered_as_leader(detail::for_request(bytes), std::move(done));
-    }
+    Request send_ordered_as_leader(ByteArgument data, Completion done = {});
 
     /// Repeats a send_ordered() that ended as unknown_outcome. The message is applied once, whether
     /// or not the first attempt succeeded. Done: committed, at RequestDone::index, which may be that
@@ -166,51 +163,21 @@ public:
     Request retry(RequestId request, Completion done = {});
 
     /// To the leader, which may be this member. Done: handed to its link.
-    Request send_to_leader(Payload data, Completion done = {});
-    Request send_to_leader(std::string text, Completion done = {}) {
-        return send_to_leader(detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request send_to_leader(const Bytes& bytes, Completion done = {}) {
-        return send_to_leader(detail::for_request(bytes), std::move(done));
-    }
+    Request send_to_leader(ByteArgument data, Completion done = {});
 
     /// To one member. Done: handed to its link. Further error: unknown_member, also for a null id.
-    Request send_to_member(MemberId to, Payload data, Completion done = {});
-    Request send_to_member(MemberId to, std::string text, Completion done = {}) {
-        return send_to_member(to, detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request send_to_member(MemberId to, const Bytes& bytes, Completion done = {}) {
-        return send_to_member(to, detail::for_request(bytes), std::move(done));
-    }
+    Request send_to_member(MemberId to, ByteArgument data, Completion done = {});
 
     /// Like send_to_member(), to the sender of the MessageToLeader or MessageToMember that was dispatched last.
     /// Further error: unknown_member, if there was none or its sender has left.
-    Request reply(Payload data, Completion done = {});
-    Request reply(std::string text, Completion done = {}) {
-        return reply(detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request reply(const Bytes& bytes, Completion done = {}) {
-        return reply(detail::for_request(bytes), std::move(done));
-    }
+    Request reply(ByteArgument data, Completion done = {});
 
     /// Asks one member. Done: its answer is in RequestDone::data. Further errors: timeout (no answer
     /// in time), unknown_member (also if it leaves meanwhile).
     ///
     ///   if (auto answer = plant.await(plant.ask(relay, "voltage?"))) show(answer->data.view());
-    Request ask(MemberId member, Payload question, Duration timeout = std::chrono::seconds(1),
+    Request ask(MemberId member, ByteArgument question, Duration timeout = std::chrono::seconds(1),
                 Completion done = {});
-    Request ask(MemberId member, std::string question, Duration timeout = std::chrono::seconds(1),
-                Completion done = {}) {
-        return ask(member, detail::for_request(std::move(question)), timeout, std::move(done));
-    }
-    template <ByteView Bytes>
-    Request ask(MemberId member, const Bytes& bytes, Duration timeout = std::chrono::seconds(1),
-                Completion done = {}) {
-        return ask(member, detail::for_request(bytes), timeout, std::move(done));
-    }
 
     /// Answers a Question, once. The last 1,024 questions can be answered. Done: handed to the
     /// asker's link. Further error: too_late (nobody waits for the answer).
@@ -218,24 +185,10 @@ public:
     ///   plant.on_question([&](const quorate::Question& asked) {
     ///       plant.answer(asked.question, std::to_string(meter.voltage()));
     ///   });
-    Request answer(QuestionId question, Payload data, Completion done = {});
-    Request answer(QuestionId question, std::string text, Completion done = {}) {
-        return answer(question, detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request answer(QuestionId question, const Bytes& bytes, Completion done = {}) {
-        return answer(question, detail::for_request(bytes), std::move(done));
-    }
+    Request answer(QuestionId question, ByteArgument data, Completion done = {});
 
     /// To every member that has subscribed to the beginning of `topic` (up to 1 KiB, without zero bytes). Done: as send().
-    Request publish(std::string_view topic, Payload data, Completion done = {});
-    Request publish(std::string_view topic, std::string text, Completion done = {}) {
-        return publish(topic, detail::for_request(std::move(text)), std::move(done));
-    }
-    template <ByteView Bytes>
-    Request publish(std::string_view topic, const Bytes& bytes, Completion done = {}) {
-        return publish(topic, detail::for_request(bytes), std::move(done));
-    }
+    Request publish(std::string_view topic, ByteArgument data, Completion done = {});
     /// Subscribes to the News whose topic begins with `topic`; an empty one matches all. Completes once the publishers
     /// have confirmed, or after about 2 s if one is unreachable, and needs no quorum. What is published after that is
     /// sent to this member.
@@ -256,13 +209,8 @@ public:
     /// the handler of the same VoteResult. That event is never dropped. If the request fails or this
     /// member leaves first, the outcome is `lost` and VoteResult::error has the reason. Further error at
     /// once: would_block, if outstanding requests and waiting callbacks total MemberOptions::mailbox_commands.
-    Request request_vote(std::string_view topic, VoteOptions options = {}, Completion done = {},
+    Request request_vote(ByteArgument topic, VoteOptions options = {}, Completion done = {},
                          VoteCallback on_result = {});
-    template <ByteView Topic>
-    Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {},
-                         VoteCallback on_result = {}) {
-        return request_vote(detail::view_of(topic), std::move(options), std::move(done), std::move(on_result));
-    }
 
     /// This member's vote. Done: counted, or on its way. Voting the same again changes nothing. You
     /// may vote before this member knows the poll: the vote then waits for the poll, up to
@@ -288,13 +236,8 @@ public:
     ///
     /// `on_result` receives the result of the action's vote, as in request_vote(). The action may
     /// still take place after the errors unknown_outcome and left.
-    Request request_action(std::string_view topic, Duration at, ActionOptions options = {},
+    Request request_action(ByteArgument topic, Duration at, ActionOptions options = {},
                            Completion done = {}, VoteCallback on_result = {});
-    template <ByteView Topic>
-    Request request_action(const Topic& topic, Duration at, ActionOptions options = {},
-                           Completion done = {}, VoteCallback on_result = {}) {
-        return request_action(detail::view_of(topic), at, std::move(options), std::move(done), std::move(on_result));
-    }
 
     /// Requests an action that is due `delay` after this call, and is otherwise like request_action().
     /// `delay` must exceed the vote's timeout. VoteRequest::at has the scheduled time.
@@ -302,14 +245,8 @@ public:
     /// events show times on the requester's clock.
     ///
     ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms});
-    Request request_action_in(std::string_view topic, Duration delay, ActionOptions options = {},
+    Request request_action_in(ByteArgument topic, Duration delay, ActionOptions options = {},
                               Completion done = {}, VoteCallback on_result = {});
-    template <ByteView Topic>
-    Request request_action_in(const Topic& topic, Duration delay, ActionOptions options = {},
-                              Completion done = {}, VoteCallback on_result = {}) {
-        return request_action_in(detail::view_of(topic), delay, std::move(options), std::move(done),
-                                 std::move(on_result));
-    }
 
     /// Calls an action off, through the log. Any member may do so, until the action's margin before
     /// its moment. Done: it is off. Members that had it armed get ActionCancelled; if the vote was
@@ -432,23 +369,8 @@ public:
     /// The named data that the group agrees on (registry.h). Constant.
     Registry& registry();
 
-    // ---- queries: they read what the worker published last ----
+    // ---- further queries ----
 
-    /// Whether this member leads, and no other member can believe that it leads itself. Checks a
-    /// lease against the clock at each call. Lock-free. A new leader commits at once, but gets the
-    /// lease only when the former leader's must have ended: at most election_min later. True holds
-    /// for this moment, not for the next: where a late act does harm, pass fencing_token() along.
-    /// The lease comes with the data: the result is false until dispatch() has brought the component's replicas and
-    /// mirrors, and the registry if the component has read it, up to all that former leaders wrote.
-    /// After a true result, silence alone does not cost the lease, unless MemberOptions::component_timeout is stated.
-    bool am_leader() const;
-    /// Returns the token of this member's lease while am_leader() is true, and nothing otherwise.
-    /// Lock-free. Send it with each command, so that the receiver can reject a former leader.
-    std::optional<FencingToken> fencing_token() const;
-    /// The leader that this member knows; none if it knows none. Only am_leader() permits this member to act.
-    MemberId leader() const;
-    /// The agreed roster, this member included once it is in; in the order of their joining.
-    std::vector<MemberInfo> members() const;
     /// How many members the roster holds. (How many the group is deployed with: spec().size.)
     std::size_t size() const;
     /// Whether this member hears a majority, and is not cut off from its leader.

@@ -153,6 +153,7 @@ struct GroupMetrics {
     std::string program_state = {};
     std::vector<BudgetStatus> budgets = {};
     bool silent_holder = false;  ///< as in GroupStatus, but true only on the lease holder itself
+    GroupStatus status = {};     ///< Group::status(), from which the metric quorate_finding is derived
 };
 
 }  // namespace quorate

@@ -66,7 +66,7 @@ struct PollRecord {
     std::uint32_t topic_bytes = 0;  ///< the length of the untruncated topic
     Voting kind = Voting::majority;
     Subject subject = Subject::value;
-    std::int64_t opened_ns = 0;  ///< when this member learned of the poll (CLOCK_REALTIME)
+    std::int64_t opened_ns = 0;  ///< when this member learned of the poll (CLOCK_REALTIME); 0 if before its restart
     Duration took{};  ///< the time from opened_ns until this member knew the outcome; 0 while open
     std::optional<Outcome> outcome;  ///< empty while the poll is open
     std::uint32_t yes_votes = 0;

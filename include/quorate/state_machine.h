@@ -160,19 +160,11 @@ public:
     ///   threw, and the group could not record that within 5 s.
     /// - lost: either the machine has been removed, or the command was committed but the group was
     ///   reset before this replica applied it.
-    Request submit(std::string_view command, Completion done = {});
-    template <ByteView Bytes>
-    Request submit(const Bytes& command, Completion done = {}) {
-        return submit(detail::view_of(command), std::move(done));
-    }
+    Request submit(ByteArgument command, Completion done = {});
     /// Like submit(), for commands that only the leader may submit. A member that does not lead is
     /// refused with not_leader, where submit() would forward the command. A former leader's command
     /// is thus never applied after a command of its successor. retry() repeats it only in the same term.
-    Request submit_as_leader(std::string_view command, Completion done = {});
-    template <ByteView Bytes>
-    Request submit_as_leader(const Bytes& command, Completion done = {}) {
-        return submit_as_leader(detail::view_of(command), std::move(done));
-    }
+    Request submit_as_leader(ByteArgument command, Completion done = {});
     /// Like submit(), but the command is applied once even if it is submitted again after a restart,
     /// or by another member. `source` (1 to 256 bytes) and `sequence` (from 1) identify the command, so
     /// the program must be able to reproduce them, for example from a meter's name and record number.

@@ -28,8 +28,8 @@ struct ServeTls {
     /// The address to listen on, as in ServeOptions [secureClientPortAddress]
     std::string host = {};
     bool alone = false;  ///< if true and `port` is set, only TLS clients are served
-    /// The file with the server's certificate and private key. The format is PKCS #12 if the name
-    /// ends in .p12 or .pfx, and PEM otherwise [ssl.keyStore.location].
+    /// The file with the server's certificate and private key. Its contents must be PEM or
+    /// PKCS #12, whatever its name [ssl.keyStore.location].
     std::string key_file = {};
     std::string key_password = {};  ///< the password of key_file [ssl.keyStore.password]
     /// The file with the trusted certificates that sign client certificates, in the same formats as

@@ -43,8 +43,7 @@ def calls_of(scope: Scope) -> dict[str, list[Call]]:
         functions.insert(0, Function(scope.name, "", [], ""))
     by_name: dict[str, dict[str, Function]] = {}
     for function in functions:
-        # send(Payload) and send(std::string) have the same signature in Python, so only the first is kept.
-        shape = repr([each.type.replace("Payload", "std::string") for each in function.parameters])
+        shape = repr([each.type for each in function.parameters])
         by_name.setdefault(function.name, {}).setdefault(shape, function)
     return {
         name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all.values(), 1)]

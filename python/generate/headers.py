@@ -152,7 +152,7 @@ def _read_scope(scope: Scope, text: str, left_out: set[str]) -> None:
         code, doc = _tidy(statement.code), statement.doc
         if label := re.match(r"(public|private): ", code):
             is_public, code = label[1] == "public", code[label.end() :]
-        if not is_public or code.startswith("template <ByteView"):  # ByteView templates have string overloads
+        if not is_public:
             continue
         if head := _SCOPE.match(code):
             name = scope.full_name(head[2])

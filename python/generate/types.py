@@ -60,6 +60,8 @@ class Types:
             return Type("*", (self.parse(bare[:-1], scope),), text)
         name, _, rest = bare.partition("<")
         inside = rest.removesuffix(">")
+        if name == "ByteArgument":
+            return Type("Payload", (), "std::string")  # annotated like a Payload, and passed without its allocation
         if name == "std::span":
             return Type(bare, (), f"Buffer<{inside}>")
         if scope.full_name(name) in {*self.scopes, *self.aliases, *table.LEFT_OUT}:

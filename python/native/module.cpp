@@ -14,6 +14,7 @@
 
 #include "python/native/containers.h"
 #include "python/native/functions.h"
+#include "python/native/options.h"
 #include "python/native/registry.h"
 #include "python/native/state_machine.h"
 #include "python/native/testing.h"
@@ -292,6 +293,7 @@ PYBIND11_MODULE(_native_checked, module) {
     module.def("absent_node", [] { return to_python(Node()); });
     define<save_histogram>(module, "save_histogram");
     define<restore_histogram>(module, "restore_histogram");
+    add_options(module);
     add_registry(module);
     add_testing(module);
     add_generated(module);

@@ -2,15 +2,13 @@
 
 #include <charconv>
 
+#include "support/hex.h"
+
 namespace quorate::detail {
 
 namespace {
 
 constexpr std::size_t digits_per_half = 16;
-
-void append_hex(std::string& text, std::uint64_t half) {
-    for (int shift = 60; shift >= 0; shift -= 4) text += "0123456789abcdef"[(half >> shift) & 0xF];
-}
 
 bool half_from_hex(std::string_view text, std::uint64_t& half) {
     const char* const end = text.data() + text.size();
@@ -22,8 +20,8 @@ bool half_from_hex(std::string_view text, std::uint64_t& half) {
 std::string to_hex(std::uint64_t high, std::uint64_t low) {
     std::string text;
     text.reserve(2 * digits_per_half);
-    append_hex(text, high);
-    append_hex(text, low);
+    support::append_hex(text, high, digits_per_half);
+    support::append_hex(text, low, digits_per_half);
     return text;
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/endpoint.h"
+#include "base/option_ranges.h"
 #include "base/text.h"
 #include "base/wildcard_host.h"
 #include "quorate/spec.h"
@@ -22,8 +23,6 @@ std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
     const auto invalid = [](const std::string& text) {
         return Error{ErrorCode::bad_argument, "MemberOptions::" + text};
     };
-    if (options.dscp > 63)
-        return invalid("dscp (" + std::to_string(options.dscp) + ") must be from 0 to 63");
     const std::vector<std::string>& further = options.also_advertise;
     if (further.empty()) return std::nullopt;
     if (further.size() > 3) {
@@ -103,69 +102,6 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
     return std::nullopt;
 }
 
-std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
-    // With 32 bits, what is added to such a bound has to fit a size_t as well.
-    constexpr std::size_t most_bytes = std::size_t{sizeof(std::size_t) < 8 ? 1 : 64} << 30;
-    const struct {
-        const char* name;
-        std::size_t value, low, high;
-    } bounds[] = {
-        {"mailbox_commands", options.mailbox_commands, 1, 1'000'000},
-        {"mailbox_events", options.mailbox_events, 16, 10'000'000},
-        {"mailbox_bytes", options.mailbox_bytes, 0, most_bytes},
-        {"message_bytes", options.message_bytes, 1, std::size_t{32} << 20},
-        {"link_messages", options.link_messages, 16, 1'000'000},
-        {"link_bytes", options.link_bytes, 64 << 10, most_bytes},
-        {"uncommitted_bytes", options.uncommitted_bytes, 64 << 10, std::size_t{1} << 30},
-        {"kept_entries", options.kept_entries, 100, 100'000'000},
-        {"kept_bytes", options.kept_bytes, 64 << 10, most_bytes},
-        {"open_polls", options.open_polls, 1, 1024},
-        {"peers", options.peers, 16, 65'536},
-        {"MemberOptions::beacon_hops", options.beacon_hops, 1, 255},
-    };
-    for (const auto& bound : bounds) {
-        if (bound.value >= bound.low && bound.value <= bound.high) continue;
-        return Error{ErrorCode::bad_argument,
-                     std::string(bound.name) + " (" + std::to_string(bound.value) + ") must be " +
-                         std::to_string(bound.low) + " to " + std::to_string(bound.high)};
-    }
-    // Written so that "not a number" is refused as well.
-    if (!(options.clock_drift >= 0 && options.clock_drift <= 0.2)) {
-        return Error{ErrorCode::bad_argument,
-                     "clock_drift (" + std::to_string(options.clock_drift) + ") must be 0 to 0.2"};
-    }
-    if (options.clock_error &&
-        (*options.clock_error < Duration::zero() || *options.clock_error > std::chrono::hours(1))) {
-        return Error{ErrorCode::bad_argument, "MemberOptions::clock_error (" +
-                                                  base::in_milliseconds(*options.clock_error) +
-                                                  " ms) must be 0 to 1 h"};
-    }
-    if (options.container_grace < Duration::zero() ||
-        options.container_grace > std::chrono::hours(24)) {
-        return Error{ErrorCode::bad_argument, "container_grace (" +
-                                                  base::in_milliseconds(options.container_grace) +
-                                                  " ms) must be 0 to 24 h"};
-    }
-    if (const Duration timeout = options.component_timeout.value_or(Duration::zero());
-        timeout < Duration::zero() || timeout > std::chrono::hours(24)) {
-        return Error{
-            ErrorCode::bad_argument,
-            "component_timeout (" + base::in_milliseconds(timeout) + " ms) must be 0 to 24 h"};
-    }
-    if (options.leave_timeout < Duration::zero()) {
-        return Error{ErrorCode::bad_argument, "leave_timeout (" +
-                                                  base::in_milliseconds(options.leave_timeout) +
-                                                  " ms) must not be negative"};
-    }
-    if (options.clock_error && options.clock == ActionClock::group) {
-        return Error{
-            ErrorCode::bad_argument,
-            "MemberOptions::clock_error cannot be used with ActionClock::group: the group clock "
-            "measures its own error"};
-    }
-    return std::nullopt;
-}
-
 }  // namespace
 
 std::optional<Error> find_problem(const MemberOptions& options) {
@@ -183,7 +119,13 @@ std::optional<Error> find_problem(const MemberOptions& options) {
                                                   base::quote_for_log(options.application) +
                                                   ") must be at most 64 printable characters"};
     }
-    return find_problem_in_bounds(options);
+    if (options.clock_error && options.clock == ActionClock::group) {
+        return Error{
+            ErrorCode::bad_argument,
+            "MemberOptions::clock_error cannot be used with ActionClock::group: the group clock "
+            "measures its own error"};
+    }
+    return base::find_out_of_range(options);
 }
 
 }  // namespace quorate

@@ -1,5 +1,6 @@
 #include "quorate/spec.h"
 
+#include "base/option_ranges.h"
 #include "base/text.h"
 #include "base/voters.h"
 #include "support/safe_text.h"
@@ -7,10 +8,6 @@
 namespace quorate {
 
 namespace {
-
-/// Far over every use, and small enough that sums of several never overflow.
-constexpr Duration max_timing = std::chrono::hours(24);
-constexpr Duration max_refound_after = std::chrono::hours(24 * 365);
 
 std::string text_of(Duration time) {
     return base::in_milliseconds(time) + " ms";
@@ -29,16 +26,6 @@ std::optional<Error> find_problem(const Timing& timing) {
                                  {"Timing::election_min", timing.election_min},
                                  {"Timing::election_max", timing.election_max},
                                  {"Timing::peer_timeout", timing.peer_timeout}};
-    for (const auto& [option, time] : ordered) {
-        if (time <= Duration::zero()) {
-            return Error{ErrorCode::bad_argument,
-                         std::string(option) + " " + shown(time) + " must be greater than 0"};
-        }
-        if (time > max_timing) {
-            return Error{ErrorCode::bad_argument, std::string(option) + " " + shown(time) +
-                                                      " must be at most " + text_of(max_timing)};
-        }
-    }
     for (std::size_t i = 1; i < std::size(ordered); ++i) {
         const auto& [smaller, small_time] = ordered[i - 1];
         const auto& [greater, great_time] = ordered[i];
@@ -56,11 +43,6 @@ std::optional<Error> find_problem(Duration refound_after, const Timing& timing) 
                                                   " must be at least Timing::election_max " +
                                                   shown(timing.election_max)};
     }
-    if (refound_after > max_refound_after) {
-        return Error{ErrorCode::bad_argument, "GroupSpec::refound_after " + shown(refound_after) +
-                                                  " must be at most " + text_of(max_refound_after) +
-                                                  ", or 'never' (no value in the API)"};
-    }
     return std::nullopt;
 }
 
@@ -75,16 +57,13 @@ std::string kind_text(Kind kind) {
 }  // namespace
 
 std::optional<Error> find_problem(const GroupSpec& spec) {
-    if (spec.size > GroupSpec::max_size) {
-        return Error{ErrorCode::bad_argument,
-                     "GroupSpec::size (" + std::to_string(spec.size) + ") must be 1 to 1000"};
-    }
     if (const std::uint32_t voters = base::exchanged_max_voters(spec);
         voters > base::max_explicit_voters || voters % 2 == 0) {
         return Error{ErrorCode::bad_argument, "GroupSpec::max_voters (" +
                                                   std::to_string(spec.max_voters) +
                                                   ") must be an odd number from 1 to 15"};
     }
+    if (auto problem = base::find_out_of_range(spec)) return problem;
     if (spec.durable && spec.kind == Kind::membership) {
         return Error{ErrorCode::bad_argument,
                      "GroupSpec::durable requires Kind::coordinated: a leaderless group (kind "

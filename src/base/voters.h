@@ -1,5 +1,5 @@
 // Defines the limit and the encoding of GroupSpec::max_voters
-// (docs/decisions/039-every-member-votes.md).
+// (docs/decisions/membership.md).
 #pragma once
 
 #include "quorate/spec.h"

@@ -1,4 +1,4 @@
-// Counts the planned members that a poll lacks (docs/decisions/047-votes-count-the-whole-group.md).
+// Counts the planned members that a poll lacks (docs/decisions/polls.md).
 //
 // An *arbiter* is a witness or a tie-breaker: a planned member that takes no part in polls.
 #include <algorithm>

@@ -1,6 +1,6 @@
 // Serializes the bulk data of user state machines for a snapshot, and parses it again from
 // untrusted pieces of any size. For each machine, the data consists of its snapshot, its upload and
-// its command records. The sizes are in the snapshot's metadata (machine_values.h).
+// its command records. The sizes are in the snapshot's metadata (machine_fields.h).
 #pragma once
 
 #include <cstdint>

@@ -30,7 +30,7 @@ constexpr Word pointer_to_bytes(std::size_t count) {
 constexpr Word version_and_kind = 1 | 2 << 16;
 constexpr std::array<Word, 4> beginning = {pointer_to(2, 1), version_and_kind, 0, pointer_to(6, 1)};
 /// The encoded layout of the `OrderedMessage` struct in schema/log.capnp.
-struct Fields {
+struct FixedPart {
     Word from_high;
     Word from_low;
     Word request;
@@ -46,22 +46,22 @@ constexpr Word provisional_bit = 8;
 constexpr unsigned stamp_shift = 16;
 constexpr Word stamp_bits = ~Word{0} << stamp_shift;
 
-constexpr std::size_t head_bytes = sizeof beginning + sizeof(Fields);
+constexpr std::size_t head_bytes = sizeof beginning + sizeof(FixedPart);
 static_assert(head_bytes == ordered_head_bytes);
 
 }  // namespace
 
 void write_ordered_head(const OrderedMessage& message, char* at) {
-    const Fields fields{message.from.high,
-                        message.from.low,
-                        message.request,
-                        message.sent_ns,
-                        message.settled_below,
-                        (message.again ? again_bit : 0) | (message.as_leader ? as_leader_bit : 0) |
-                            (message.for_machine ? for_machine_bit : 0) |
-                            (message.provisional ? provisional_bit : 0) |
-                            message.stamp << stamp_shift,
-                        pointer_to_bytes(message.data.size())};
+    const FixedPart fields{
+        message.from.high,
+        message.from.low,
+        message.request,
+        message.sent_ns,
+        message.settled_below,
+        (message.again ? again_bit : 0) | (message.as_leader ? as_leader_bit : 0) |
+            (message.for_machine ? for_machine_bit : 0) |
+            (message.provisional ? provisional_bit : 0) | message.stamp << stamp_shift,
+        pointer_to_bytes(message.data.size())};
     std::memcpy(at, beginning.data(), sizeof beginning);
     std::memcpy(at + sizeof beginning, &fields, sizeof fields);
 }
@@ -99,7 +99,7 @@ bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
         std::memcmp(text.data(), beginning.data(), sizeof beginning) != 0) {
         return false;
     }
-    Fields fields;
+    FixedPart fields;
     std::memcpy(&fields, text.data() + sizeof beginning, sizeof fields);
     const std::size_t data_bytes = fields.data >> 35;
     if (fields.data != pointer_to_bytes(data_bytes) ||

@@ -1,23 +1,19 @@
-// Converts the operations of a registry transaction to and from Cap'n Proto.
-//
-// This header includes Cap'n Proto, so include it only from source files that encode or decode, not
-// from other headers.
+// Describes the operations of a registry transaction, for log entries and for Inspect requests.
 #pragma once
 
 #include <vector>
 
-#include "consensus/schema_values.h"
+#include "consensus/fields.h"
 #include "registry/changes.h"
 
 namespace quorate::consensus {
 
-void write_parts(capnp::List<schema_log::RegistryPart>::Builder builder,
-                 const std::vector<registry::Part>& parts);
-/// Decodes the operations. Their data points into `bytes`. Returns false if the input is invalid or
-/// exceeds the limits.
-bool read_parts(capnp::List<schema_log::RegistryPart>::Reader reader, const Payload& bytes,
-                std::vector<registry::Part>& parts);
-/// Returns an upper bound on the encoded size of `parts`, in 8-byte words.
-std::size_t words_of(const std::vector<registry::Part>& parts);
+void describe(Fields<schema_log::RegistryPart> fields, registry::Part& part);
+
+template <class Schema>
+void describe_parts(Fields<Schema>& fields, std::vector<registry::Part>& parts) {
+    LIST(Parts, parts, registry::max_parts);
+    fields.require(!parts.empty(), "a transaction has no operations");
+}
 
 }  // namespace quorate::consensus

@@ -1,5 +1,5 @@
 // A small HTTP/1.1 server for requests without a body. One thread serves all connections without
-// blocking, so an idle or slow client delays no other (docs/decisions/016-live-page.md).
+// blocking, so an idle or slow client delays no other (docs/decisions/monitoring.md).
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 // Sizes and maps the stacks of the library's threads. mlockall() locks even the unused part of a
 // stack, so default-sized stacks would dominate locked memory
-// (docs/decisions/037-locked-memory.md).
+// (docs/decisions/real_time.md).
 #pragma once
 
 #include <link.h>

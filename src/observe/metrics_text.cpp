@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "health/diagnosis.h"
+#include "health/holders.h"
 #include "quorate/metrics_server.h"
 #include "standby/program_status.h"
 
@@ -124,6 +126,27 @@ void describe_standing(Describer& to) {
              [](const GroupMetrics& m) { return m.members; });
     to.gauge("members_alive", "Number of members in the roster that this member considers alive.",
              [](const GroupMetrics& m) { return m.alive; });
+}
+
+void add_findings(FamilyBuilder& family, const NamedMetrics& of) {
+    const GroupMetrics& m = of.metrics;
+    InspectedStatus inspected{of.group, {}, m.status, m.machines, m.paths, m.datagram_problem};
+    inspected.budgets = m.budgets;
+    const std::vector<health::Finding> findings = health::diagnose(inspected);
+    for (const health::Kind& kind : health::kinds()) {
+        if (kind.name == "member_refused") continue;  // only a query's response lists those
+        std::map<decltype(health::Finding::subject), double> series;
+        series[{}] = 0;
+        for (const health::Finding& finding : findings) {
+            if (finding.kind == &kind) series[finding.subject] = 1;
+        }
+        for (const auto& [subject, value] : series) {
+            FamilyBuilder::Labels labels{{"finding", std::string(kind.name)},
+                                         {"severity", std::string(kind.severity())}};
+            for (const auto& [name, text] : subject) labels.push_back({name, text});
+            family.add(of, value, labels);
+        }
+    }
 }
 
 void describe_leadership(Describer& to) {
@@ -271,13 +294,13 @@ void describe_budgets(Describer& to) {
                     family.add(of, static_cast<double>(budget.*field), {{"budget", budget.path}});
             });
     };
-    // Holders of one name share a series, as a restarted holder and its former process do.
+    // Holders of one name share a series, even if only one of them has a problem.
     const auto per_holder = [&](const char* name, const char* help, auto value) {
         to.labelled(name, help, MetricType::Gauge,
                     [&](FamilyBuilder& family, const NamedMetrics& of) {
                         for (const BudgetStatus& budget : of.metrics.budgets) {
                             std::map<std::string, double> sums;
-                            for (const HolderStatus& holder : budget.holders)
+                            for (const auto& holder : health::holders_of(budget, of.metrics.status))
                                 sums[holder.name] += static_cast<double>(value(holder));
                             for (const auto& [holder, sum] : sums)
                                 family.add(of, sum, {{"budget", budget.path}, {"holder", holder}});
@@ -376,6 +399,8 @@ void describe_transfers(Describer& to) {
 std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all) {
     Describer describer(all);
     describe_standing(describer);
+    describer.labelled("finding", "1 while the member's status has this finding.",
+                       MetricType::Gauge, add_findings);
     describe_leadership(describer);
     // `quorate run` adds a family of the same name, and a family may appear only once.
     const auto has_program = [](const NamedMetrics& of) {

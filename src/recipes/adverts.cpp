@@ -7,18 +7,12 @@
 
 #include "group/component/group_lookups.h"
 #include "quorate/registry.h"
+#include "support/host_text.h"
 
 namespace quorate {
 
 namespace {
 constexpr std::string_view mark = "advert:";
-
-/// Returns the HOST of tcp://HOST:PORT, or an empty string if the member has no endpoint yet.
-std::string host_in(const std::string& endpoint) {
-    constexpr std::string_view scheme = "tcp://";
-    if (!endpoint.starts_with(scheme)) return {};
-    return endpoint.substr(scheme.size(), endpoint.rfind(':') - scheme.size());
-}
 
 Advert advert_of(const RosterIndex::Entry& property) {
     return {std::string(property.name.substr(mark.size())), std::string(property.value),
@@ -36,7 +30,7 @@ Request advertise(Group& group, const std::string& name, std::string address,
 }
 
 Result<std::string> advertise(Group& group, const std::string& name) {
-    auto made_up = group.registry().host_address(host_in(group.status().endpoint));
+    auto made_up = group.registry().host_address(support::host_in(group.status().endpoint));
     if (!made_up) return made_up;
     const Request asked = advertise(group, name, *made_up);
     if (!asked) return asked.error();

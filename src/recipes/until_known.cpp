@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "support/transient_errors.h"
+
 namespace quorate::recipes {
 
 namespace {
@@ -11,11 +13,8 @@ namespace {
 constexpr Duration brief = std::chrono::seconds(15);
 
 /// Returns true if the request failed with a transient error, so that a retry may succeed.
-bool is_transient(const RequestDone& done) {
-    if (!done.error) return false;
-    const ErrorCode code = done.error->code;
-    return code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
-           code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
+bool may_retry(const RequestDone& done) {
+    return done.error && support::is_transient(done.error->code);
 }
 
 /// The state of one retry_until_known() call. The callbacks of its pending request or session watch
@@ -42,7 +41,7 @@ private:
             open_ = 0;
             return ask();
         }
-        if (!is_transient(done)) return end(done);
+        if (!may_retry(done)) return end(done);
         if (open_ == 0) open_ = done.request;
         unknown_ |= done.error->code == ErrorCode::unknown_outcome;
         wait(done);
@@ -60,7 +59,7 @@ private:
         // Changes are queued until there is a leader, so wait for the election by sending a no-op
         // transaction, and retry when it completes.
         const auto then = [self = shared_from_this()](const RequestDone& led) {
-            is_transient(led) ? self->wait(led) : self->ask();
+            may_retry(led) ? self->wait(led) : self->ask();
         };
         const Request asked = registry_.commit(Transaction{}.check("/"), then);
         if (!asked) then(RequestDone{0, asked.error(), 0, {}});
@@ -76,7 +75,7 @@ private:
     }
     void end(const RequestDone& done) {
         RequestDone outcome = done;
-        const bool over = is_transient(done) || (done.error && done.error->code == ErrorCode::left);
+        const bool over = may_retry(done) || (done.error && done.error->code == ErrorCode::left);
         const bool forgotten = done.error && done.error->code == ErrorCode::too_late;
         if (forgotten || (over && unknown_)) {
             outcome.error =

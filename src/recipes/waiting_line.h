@@ -1,5 +1,5 @@
 // Lets the consumers of a Queue take turns, so that they do not all claim the same item
-// (docs/decisions/056-consumers-wait-in-line.md).
+// (docs/decisions/registry.md).
 //
 // A consumer that meets another one keeps a *ticket*, an ephemeral node outside the queue. The
 // tickets of the waiting consumers form a line in the order of their last writes, and the n-th

@@ -20,23 +20,6 @@ const MemberInfo* find_lease_holder_without_program(const GroupStatus& group) {
     return is_found ? &*leader : nullptr;
 }
 
-/// Returns a fault of a single member that the states of the programs do not show, or an empty
-/// string.
-std::string find_hidden_fault(const GroupStatus& group) {
-    std::vector<std::string_view> names;
-    for (const MemberInfo& member : group.members) {
-        if (member.role == Role::observer || !member.alive) continue;
-        if (member.voter && member.disk_stalled)
-            return "the disk of " + member.name + " is stalled";
-        names.emplace_back(member.name);
-    }
-    std::ranges::sort(names);
-    const auto twin = std::ranges::adjacent_find(names);
-    if (twin == names.end()) return {};
-    return "two members have the same name, " + std::string(*twin) +
-           ", so orders and fences cannot tell them apart";
-}
-
 /// Sets the problem of a group in which no program is active.
 void explain_outage(const GroupStatus& group, Assessment& assessment) {
     assessment.problem = "no program is active";
@@ -113,15 +96,17 @@ std::optional<ProgramStatus> program_of(const MemberInfo& member, const GroupSta
     std::optional<ProgramStatus> program = published_program(member);
     if (!program || program->state == ProgramState::maintenance) return program;
     const bool leads = group.quorum && group.leader == member.id;
+    // A new leader has not confirmed its quorum yet.
+    const bool is_cut_off = !group.quorum && group.state != State::leader;
     if (!member.alive) {
         program->state = ProgramState::failed;
         program->reason = "the member does not respond";
     } else if (program->state == ProgramState::active && !leads) {
         program->state = ProgramState::starting;
         program->reason = "the member has lost the lease";
-    } else if (program->state == ProgramState::ready && !member.voter) {
+    } else if (program->state == ProgramState::ready && (!member.voter || is_cut_off)) {
         program->state = ProgramState::starting;
-        program->reason = "the member is not a voter";
+        program->reason = is_cut_off ? "there is no quorum" : "the member is not a voter";
     }
     return program;
 }
@@ -151,6 +136,21 @@ bool seems_to_have_one_program(const GroupStatus& group) {
         programs += std::ranges::count(member.properties, program_property, &Property::name);
     }
     return present >= group.size && programs <= 1;
+}
+
+std::string find_hidden_fault(const GroupStatus& group) {
+    std::vector<std::string_view> names;
+    for (const MemberInfo& member : group.members) {
+        if (member.role == Role::observer || !member.alive) continue;
+        if (member.voter && member.disk_stalled)
+            return "the disk of " + member.name + " is stalled";
+        names.emplace_back(member.name);
+    }
+    std::ranges::sort(names);
+    const auto twin = std::ranges::adjacent_find(names);
+    if (twin == names.end()) return {};
+    return "two members have the same name, " + std::string(*twin) +
+           ", so orders and fences cannot tell them apart";
 }
 
 std::optional<Assessment> assess(const GroupStatus& group) {

@@ -82,7 +82,7 @@ std::string encode(const ProgramStatus& program);
 /// may be stale; prefer program_of().
 std::optional<ProgramStatus> published_program(const MemberInfo& member);
 /// Like published_program(), but corrects what the member could not update. A member that does not
-/// respond counts as failed, and a program is active only if its member leads a quorum.
+/// respond counts as failed. A program is ready only with a quorum, and active only as its leader.
 std::optional<ProgramStatus> program_of(const MemberInfo& member, const GroupStatus& group);
 
 /// Returns whether `member` was started with MemberOptions::tie_breaker.
@@ -110,6 +110,9 @@ struct Assessment {
 /// Returns true if all planned members have joined, but at most one has announced a program by
 /// publishing a ProgramStatus. Such a group is probably deployed without a standby.
 bool seems_to_have_one_program(const GroupStatus& group);
+/// Returns a fault of a single member that the states of the programs do not show, or an empty
+/// string.
+std::string find_hidden_fault(const GroupStatus& group);
 /// Assesses a standby group from one member's status. Returns nullopt if no member in the roster
 /// runs a program. A member that is missing from the roster is assumed to be a standby.
 std::optional<Assessment> assess(const GroupStatus& group);

@@ -81,8 +81,10 @@ bool SharedState::was_reactivated(FencingToken token) const {
     const auto known = endings_.find(token);
     if (known == endings_.end() || history_.empty()) return false;
     const Switchover& last = history_.back();
-    return last.token == token && last.from == last.to && last.cause == known->second.cause &&
-           last.detail == known->second.detail;
+    const Ending& ending = known->second;
+    const bool was_a_stall = ending.cause == Cause::partition && last.cause == Cause::hang;
+    return last.token == token && last.from == last.to &&
+           (was_a_stall || (last.cause == ending.cause && last.detail == ending.detail));
 }
 
 void SharedState::on_ending(std::string_view data) {
@@ -96,6 +98,7 @@ void SharedState::on_ending(std::string_view data) {
 }
 
 void SharedState::remember(FencingToken token, const Ending& ending, bool overwrites) {
+    stalls_.on_ending();
     if (overwrites || !endings_.contains(token)) endings_[token] = ending;
     if (endings_.size() > kept_endings) endings_.erase(endings_.begin());
 }
@@ -241,6 +244,7 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
 void SharedState::update(Duration now, const GroupStatus& status) {
     if (name_.empty()) return;  // The file has not been loaded.
     id_ = status.id;
+    stalls_.update(now, status, history_);
     const bool has_new_control = read(control_node_);
     if (has_new_control) merge_control();
     kept_.update(now);
@@ -270,6 +274,8 @@ void SharedState::update(Duration now, const GroupStatus& status) {
         write(now, history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
         write_activations(now);
+    } else if (const std::optional<Switchovers> corrected = stalls_.correct(history_, name_)) {
+        write(now, history_node_, encode(*corrected));
     }
 }
 

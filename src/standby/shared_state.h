@@ -16,6 +16,7 @@
 #include "standby/control.h"
 #include "standby/host.h"
 #include "standby/kept_orders.h"
+#include "standby/stall_watch.h"
 #include "standby/switchovers.h"
 
 namespace quorate::standby {
@@ -34,7 +35,8 @@ public:
     /// Handles the data of another member's message on `ending_topic`.
     void on_ending(std::string_view data);
     /// Reads the nodes, and sends a write if one is due. A write is repeated until the registry
-    /// shows it. Allocates nothing while the nodes stay the same.
+    /// shows it. Allocates nothing while the nodes stay the same. Call it at least once per
+    /// heartbeat. `now` must include suspensions of the machine.
     void update(Duration now, const GroupStatus& status);
 
     /// Returns this member's name, or an empty string before set_name().
@@ -129,6 +131,7 @@ private:
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader
     std::map<FencingToken, Ending> endings_;  ///< why recent activations or leaderships ended
     std::deque<Activation> unrecorded_;
+    StallWatch stalls_;
     Duration next_write_at_{};
 };
 

@@ -21,7 +21,7 @@ enum class Cause : std::uint8_t {
     unknown,    ///< the successor was not running at that time
     start,      ///< there was no earlier activation
     crash,      ///< the program, the guard or the member's process died
-    hang,       ///< the program missed --alive-within or component_timeout
+    hang,       ///< the program missed --alive-within or component_timeout, or a member stalled
     exit,       ///< the program exited with status 0
     unhealthy,  ///< the health check failed, or the component was not ready
     planned,    ///< a switch-over, maintenance or a clean stop

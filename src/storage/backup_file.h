@@ -1,4 +1,4 @@
-// Writes and reads backup files (docs/internals/disk_format.md#backup-files). Both directions
+// Writes and reads backup files (src/storage/README.md#backup-files). Both directions
 // stream, so neither holds the log in memory.
 //
 //   auto writer = BackupWriter::create(file);

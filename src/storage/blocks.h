@@ -1,4 +1,4 @@
-// Defines the binary format of segments and snapshot files (docs/internals/disk_format.md). Each
+// Defines the binary format of segments and snapshot files (src/storage/README.md). Each
 // file starts with a header; in a segment, a sequence of blocks follows. Headers and blocks consist
 // of 8-byte little-endian words.
 //
@@ -44,7 +44,7 @@ std::uint64_t checksum(const FileKey& key, std::string_view bytes);
 enum class FileKind : std::uint8_t { log = 1, state = 2 };
 
 /// The header of a segment or snapshot file. The meaning of the four words in `more` depends on
-/// `kind` (docs/internals/disk_format.md).
+/// `kind` (src/storage/README.md).
 struct FileHeader {
     static constexpr std::size_t bytes = 11 * word;
     FileKind kind = FileKind::log;

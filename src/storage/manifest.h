@@ -1,6 +1,6 @@
 // The manifest is a file that records, among other facts, how far the log is known to be synced. It
 // is separate from the log, so that recovery can detect that the log's tail is missing
-// (docs/internals/disk_format.md, The manifest).
+// (src/storage/README.md, The manifest).
 //
 // The file has two slots, which updates overwrite in turn. An update therefore needs one sync and
 // no free space, and a power loss leaves the previous slot valid.

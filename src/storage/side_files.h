@@ -1,5 +1,5 @@
 // The two small files in which a member records what its log cannot: the age of its incarnation,
-// and the peers that hold the group's data (docs/internals/disk_format.md, Side files).
+// and the peers that hold the group's data (src/storage/README.md, Side files).
 #pragma once
 
 #include "io/log_store.h"

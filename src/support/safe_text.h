@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "support/hex.h"
 #include "support/utf8.h"
 
 namespace quorate::support {
@@ -25,10 +26,6 @@ inline bool is_control(std::uint32_t character) {
 /// string, become \uNNNN, so JSON keeps its value. Escaping twice equals escaping once.
 inline std::string escaped(std::string_view text, std::string_view kept = {}) {
     std::string result;
-    const auto append_hex = [&](std::string_view prefix, std::uint32_t number, int digits) {
-        result += prefix;
-        while (digits-- > 0) result += "0123456789abcdef"[(number >> (4 * digits)) & 15];
-    };
     while (!text.empty()) {
         const std::string_view from = text;
         const auto character = take_character(text);
@@ -37,9 +34,9 @@ inline std::string escaped(std::string_view text, std::string_view kept = {}) {
             (!is_control(*character) || kept.find(from[0]) != std::string_view::npos)) {
             result += from.substr(0, from.size() - text.size());
         } else if (character && *character >= 0x7F) {
-            append_hex("\\u", *character, 4);
+            append_hex(result += "\\u", *character, 4);
         } else {
-            append_hex("\\x", static_cast<unsigned char>(from[0]), 2);
+            append_hex(result += "\\x", static_cast<unsigned char>(from[0]), 2);
         }
     }
     return result;

@@ -58,8 +58,8 @@ std::variant<Frame, DecodeError> decode(const Payload& bytes, std::string_view g
         const Payload words =
             consensus::align(Payload(bytes.view().substr(prefix_bytes), bytes.owner()));
         return read_frame(words, group, limits);
-    } catch (const Bad& bad) {
-        return garbage(bad.what);
+    } catch (const consensus::Invalid& invalid) {
+        return garbage(invalid.what);
     } catch (const kj::Exception& exception) {
         return garbage(exception.getDescription().cStr());
     }

@@ -75,7 +75,7 @@ struct LogEnd {
 };
 
 /// `current` once all members of a leader's roster have reported their Seniority. Only older
-/// processes (group/loop/older_peers.h) state `mixed`.
+/// processes (group/membership/older_peers.h) state `mixed`.
 enum class Versions : std::uint8_t { unknown, current, mixed };
 /// A lease holder's statement about a split between its incarnation and the receiver's.
 enum class Verdict : std::uint8_t {

@@ -14,9 +14,9 @@ target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_S
 add_dependencies(blackbox quorate_cli quorate_bench_cli)
 
 # Compares docs/reference/command_line.md, the manual pages and tab completion with the executable.
-quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
+quorate_test(reference SOURCES reference.cpp option_table.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
 target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/command_line.md"
-                                             CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/configuration.md"
+                                             LIMITS_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/limits.md"
                                              SAMPLE_BACKUP="${PROJECT_SOURCE_DIR}/tests/formats/backup-1"
                                              CHANGELOG="${PROJECT_SOURCE_DIR}/CHANGELOG.md"
                                              PROJECT_VERSION="${PROJECT_VERSION}")

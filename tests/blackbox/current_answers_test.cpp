@@ -103,7 +103,7 @@ TEST(CurrentReads, AWatchReportsAnInterruptionAndItsEnd) {
 TEST(MissingMembers, AreNamedUntilTheyReturn) {
     GroupOfMembers group(3);
     ASSERT_EQ(group[2].ask("leave")["ok"], true);
-    const std::string line = "missing      1 of 3: m2 at " + group[2].endpoint + '\n';
+    const std::string line = "1 of 3 members is missing: m2 at " + group[2].endpoint + '.';
     for (const std::size_t i : {0U, 1U})
         EXPECT_PRED_FORMAT2(IsSubstring, line, status_with(group[i], line));
     const Json status = Json::parse(query(group[0], {"status", "--json"}).output);
@@ -121,7 +121,7 @@ TEST(MissingMembers, AreNamedIfAllMembersShareAName) {
     ASSERT_FALSE(third.process.await_event("joined").is_null());
     ASSERT_PRED_FORMAT2(IsSubstring, "members      3", status_with(first, "members      3"));
     ASSERT_EQ(third.ask("leave")["ok"], true);
-    const std::string line = "missing      1 of 3: vm at " + third.endpoint + '\n';
+    const std::string line = "1 of 3 members is missing: vm at " + third.endpoint + '.';
     EXPECT_PRED_FORMAT2(IsSubstring, line, status_with(first, line));
 }
 
@@ -135,10 +135,8 @@ TEST(MissingMembers, IncludeARefusedOneWithTheFieldThatDiffers) {
     const std::string hint = "its --size is 3, not 5 as on this member: restart it with";
     const std::string status = status_with(group.leader(), hint);
     EXPECT_PRED_FORMAT2(IsSubstring, hint, status);
-    EXPECT_PRED_FORMAT2(
-        IsSubstring,
-        "2 of 5: old at " + refused.endpoint + ", and 1 whose name this member does not know",
-        status);
+    EXPECT_PRED_FORMAT2(IsSubstring,
+                        "2 of 5 members are missing, including old at " + refused.endpoint, status);
 }
 
 TEST(MissingMembers, ThatCannotFoundAGroupTogetherNameTheFieldOnBothSides) {

@@ -13,10 +13,10 @@
 #include "apps/common/event_output.h"
 #include "apps/common/subcommand.h"
 #include "apps/member/member_commands.h"
-#include "apps/member/member_options.h"
 #include "apps/registry/registry_tool.h"
 #include "apps/subcommands.h"
 #include "group_of_members.h"
+#include "support/option_text.h"
 
 namespace quorate::blackbox {
 namespace {
@@ -41,8 +41,8 @@ Row cells_of(const std::string& line) {
 }
 
 /// Returns the table rows of the section `heading`, without header rows.
-std::vector<Row> rows_below(const std::string& heading) {
-    std::ifstream page(COMMAND_LINE_PAGE);
+std::vector<Row> rows_below(const std::string& heading, const char* file = COMMAND_LINE_PAGE) {
+    std::ifstream page(file);
     std::vector<Row> rows;
     bool inside = false;
     for (std::string line; std::getline(page, line);) {
@@ -75,11 +75,21 @@ Words first_cells(const std::string& heading) {
 /// Maps each option's name to its default value.
 using Options = std::map<std::string, std::string>;
 
+/// Returns the rows of `quorate member`, including its limits, whose page has the fields' names.
+std::vector<Row> rows_of_member() {
+    std::vector<Row> rows = rows_below("quorate member");
+    for (const Row& row : rows_below("Configurable limits", LIMITS_PAGE))
+        rows.push_back(
+            {"`--" + support::plain_option_name(first_code(row)) + "`", row.at(2), row.at(3)});
+    return rows;
+}
+
 Options documented_options(const std::string& heading) {
     Options options;
-    for (const Row& row : rows_below(heading)) {
+    for (const Row& row : heading == "quorate member" ? rows_of_member() : rows_below(heading)) {
         const Words value = code_in(row.at(1));
-        options[first_code(row)] = value.empty() ? "" : *value.begin();
+        for (const std::string& name : code_in(row.front()))
+            options[name] = value.empty() ? "" : *value.begin();
     }
     return options;
 }
@@ -92,6 +102,7 @@ Options options_of(const std::string& subcommand) {
     for (std::sregex_iterator i(help.begin(), help.end(), option), end; i != end; ++i) {
         options[(*i)[1]] = (*i)[2];
     }
+    EXPECT_EQ(options.erase("--help"), 1U) << "the page states that every subcommand has it";
     return options;
 }
 
@@ -181,31 +192,18 @@ TEST(Reference, documents_every_option_and_its_default) {
     EXPECT_EQ(documented_options("quorate registry"), registry);
 }
 
-/// Writes the `name = value` examples of docs/reference/configuration.md to one file, and parses
-/// it.
-TEST(Reference, has_a_valid_example_of_every_option) {
-    std::ifstream page(CONFIGURATION_PAGE);
-    const std::regex example("\\| `([a-z-]+) = [^`]+` \\|.*");
-    const std::string file = testing::TempDir() + "quorate-examples-" + std::to_string(getpid());
-    std::ofstream all(file);
-    Options left = options_of("member");
-    left.erase("--help");
-    left.erase("--config");
-    for (std::string line; std::getline(page, line);) {
-        std::smatch match;
-        if (!std::regex_match(line, match, example)) continue;
-        const std::string name = match[1];
-        EXPECT_EQ(left.erase("--" + name), 1u) << line;
-        // Skip the options that name files, because the parser would read them.
-        const bool is_there = name != "key" && name != "authorized-keys" && name != "token-file";
-        if (is_there) all << first_code(cells_of(line)) << '\n';
+TEST(Reference, StatesTheRangeAndTheChoicesOfEveryMemberOption) {
+    for (const Row& row : rows_of_member()) {
+        const support::Option* option = support::find_option(first_code(row).substr(2));
+        if (option == nullptr) continue;
+        if (option->help.find("{}") != std::string_view::npos) {
+            const std::regex range("\\b" + support::range_text(*option) + "\\b");
+            EXPECT_TRUE(std::regex_search(row.at(2), range)) << option->name;
+        }
+        if (option->choices.empty()) continue;
+        for (const std::string& choice : support::split_at('|', option->choices))
+            EXPECT_TRUE(code_in(row.at(2)).contains(choice)) << option->name << ' ' << choice;
     }
-    all.close();
-    EXPECT_EQ(left, Options{}) << "the page shows no example of these";
-    const auto parsed = apps::parse_member_options({"--config", file});
-    std::filesystem::remove(file);
-    const auto* bad = std::get_if<apps::BadUsage>(&parsed);
-    EXPECT_EQ(bad, nullptr) << bad->sentence;
 }
 
 template <std::size_t... I>
@@ -326,7 +324,9 @@ TEST(Reference, documents_every_error_code) {
         }
         all.insert(std::string(apps::error_word(error)));
     }
-    EXPECT_EQ(first_cells("Errors"), all);
+    std::ostringstream page;
+    page << std::ifstream(COMMAND_LINE_PAGE).rdbuf();
+    EXPECT_EQ(code_in(section_after(page.str(), "### Errors\n", std::regex("#.*"))), all);
 }
 
 TEST(Reference, documents_every_command_with_its_reply_fields) {
@@ -337,7 +337,7 @@ TEST(Reference, documents_every_command_with_its_reply_fields) {
         forms.insert(form);
         documented[form.substr(0, form.find(' '))] = code_in(row.at(2));
     }
-    documented["status"] = first_cells("Fields of status");
+    documented["status"] = fields_below("Fields of status");
 
     GroupOfMembers group(1, {"--clock", "monotonic"});
     Words real_forms;

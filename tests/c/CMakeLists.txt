@@ -43,6 +43,7 @@ target_compile_definitions(c_static_plugin PRIVATE STAYS_LOADED)
 c_test(a_static_plugin_joins_and_leaves_while_it_is_loaded c_plugin_host $<TARGET_FILE:c_static_plugin>)
 
 quorate_test(c_events_test SOURCES events_test.cpp LINK quorate::quorate LABELS c)
+quorate_test(c_options_test SOURCES options_test.cpp LINK quorate::c LABELS c)
 
 if(no_rtsan)
   c_test(is_clean_under_rtsan sh -c "echo 'skipped: ${no_rtsan}' && exit 77")

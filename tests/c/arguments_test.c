@@ -215,7 +215,7 @@ static void recognizes_every_released_option_name(void) {
         "keep_state_on_reset replay_from waits_for_place mailbox_commands mailbox_events "
         "message_bytes link_messages link_bytes uncommitted_bytes kept_entries kept_bytes "
         "open_polls peers clock_drift_ppm lock_memory worker_priority worker_cpu action_priority "
-        "action_cpu trust_network";
+        "action_cpu trust_network pair tie_breaker container_grace_ns";
     char strings[] =
         "kind profile seed role listen advertise also_advertise beacon beacon_interface clock "
         "data_dir log secret_key authorized_keys token secret_key_file token_file worker_policy "

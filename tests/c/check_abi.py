@@ -3,7 +3,7 @@
 Also checks that other languages can use the whole header: each function is exported, and each macro is a number.
 
 Usage: check_abi.py HEADER LIBRARY; prints each difference and exits 1 if there is one.
-Lines may be added to abi.txt, as docs/decisions/038-c-interface.md describes. A released line never changes."""
+Lines may be added to abi.txt, as docs/decisions/bindings.md describes. A released line never changes."""
 
 import re
 import subprocess

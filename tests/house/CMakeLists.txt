@@ -9,14 +9,14 @@ set_tests_properties(house.links PROPERTIES LABELS house)
 add_test(NAME house.words COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_words.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.words PROPERTIES LABELS house)
 
+add_test(NAME house.options COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_options.py ${PROJECT_SOURCE_DIR})
+set_tests_properties(house.options PROPERTIES LABELS house)
+
 add_test(NAME house.real_time_table COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_real_time_table.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.real_time_table PROPERTIES LABELS house)
 
 add_test(NAME house.error_codes COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_error_codes.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.error_codes PROPERTIES LABELS house)
-
-add_test(NAME house.upgrade_notice COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_upgrade_notice.py ${PROJECT_SOURCE_DIR})
-set_tests_properties(house.upgrade_notice PROPERTIES LABELS house)
 
 # The source text that each mutation replaces must still exist.
 add_test(NAME house.mutations COMMAND ${PROJECT_SOURCE_DIR}/script/mutate --check)

@@ -26,6 +26,8 @@ ALLOWED = {
     "storage": {"base", "io", "raft", "consensus", "codec"},
     # The rules and formats of a standby group. The executable links it too.
     "standby": set(),
+    # The diagnosis of a status. The executable links it too.
+    "health": {"standby"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage", "standby"},
     # The ZooKeeper protocol on top of an abstract store, and an implementation of that store backed by a group member.
     "zookeeper/server": {"base", "registry", "io"},
@@ -39,7 +41,7 @@ ALLOWED = {
     # The C interface wraps the public headers.
     "c": set(),
     # Monitoring: queries remote members, and formats a Group's status and metrics.
-    "observe": {"base", "registry", "io", "wire", "net", "http", "standby"},
+    "observe": {"base", "registry", "io", "wire", "net", "http", "standby", "health"},
     # Copies a tree of nodes from one ZooKeeper ensemble to another, as a client of both.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
@@ -51,12 +53,12 @@ ALLOWED_INCLUDES = {("recipes/adverts.cpp", "group/component/group_lookups.h"),
                     *((f"recipes/{name}.cpp", "group/component/recipe_reads.h") for name in (
                         "barrier", "hash_ring", "lease", "links", "partition", "queue", "remove_all", "servers",
                         "update", "waiting_line"))}
-# The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
-ROOMS = [{"core", "lock_free", "memory", "budget"}, {"lease"}, {"reconfiguration"},
-         {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
-         {"component"}]
+# The layers of src/group. A folder may include earlier layers, but no other folder of its own layer. A source file
+# may also include any subsystem's front class, because the subsystems need each other.
+ROOMS = [{"core", "lock_free", "memory", "budget"}, {"reconfiguration"}, {"voting", "messages", "sessions"},
+         {"membership"}, {"log"}, {"machines"}, {"lease"}, {"status"}, {"loop"}, {"thread"}, {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
-PURE = {"base", "raft", "registry", "consensus", "channel", "standby", "zookeeper/server"}
+PURE = {"base", "raft", "registry", "consensus", "channel", "standby", "health", "zookeeper/server"}
 # Pure modules may use threads, clocks, sockets, files, logging and randomness only through injected interfaces.
 IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"
@@ -73,6 +75,7 @@ EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any
 # In src/group, only the threaded code and the estimate of its memory may refer to ZeroMQ or to the transport.
 SOCKETS = re.compile(r"zmq|\"net/")
 MAY_NAME_SOCKETS = {"memory", "thread", "component"}
+FOR_APPS = {"support", "http", "standby", "health"}
 INCLUDE = re.compile(r'^\s*#include\s*"([^"]+)"')
 
 
@@ -104,7 +107,8 @@ def main(root: pathlib.Path) -> int:
                     problems.append(f"{where}: {module} may not include {include.group(1)}")
                 if module == target == "group":
                     room, other = path.parent.name, include.group(1).split("/")[1]
-                    if room != other and FLOOR[room] <= FLOOR.get(other, len(ROOMS)):
+                    is_front = path.suffix == ".cpp" and FLOOR[room] > 0 and include.group(1).endswith("_subsystem.h")
+                    if room != other and not is_front and FLOOR[room] <= FLOOR.get(other, len(ROOMS)):
                         problems.append(f"{where}: the room {room} may not include {include.group(1)}")
             if module in PURE and not line.lstrip().startswith("//"):
                 hit = IMPURE.search(line)
@@ -121,7 +125,7 @@ def main(root: pathlib.Path) -> int:
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 include = INCLUDE.match(line)
                 target = module_of(include.group(1)) if include else None
-                if target in ALLOWED and not (folder == "apps" and target in {"support", "http", "standby"}):
+                if target in ALLOWED and not (folder == "apps" and target in FOR_APPS):
                     problems.append(f"{path.relative_to(root)}:{number}: {folder} include only "
                                     f"include/quorate, not {include.group(1)}")
     if seen < 20:

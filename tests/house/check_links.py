@@ -13,7 +13,7 @@ HEADING = re.compile(r"^#+ +(.*)$", re.MULTILINE)
 
 
 def pages(root: pathlib.Path) -> list[pathlib.Path]:
-    folders = ("docs", "examples", "tests", "bench", "script")
+    folders = ("docs", "examples", "tests", "bench", "script", "src")
     return sorted([*root.glob("*.md"), *(page for name in folders for page in (root / name).rglob("*.md"))])
 
 

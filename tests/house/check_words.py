@@ -7,6 +7,9 @@ import pathlib
 import re
 import sys
 
+sys.dont_write_bytecode = True
+from check_options import TABLE, fields_in_table  # noqa: E402
+
 STRING = re.compile(r'"(?:[^"\\\n]|\\.)*"')
 COMMAND = re.compile(r"`[^`]*`")
 OF_COMMAND_LINE = re.compile(r"--[a-z][a-z-]+")
@@ -18,11 +21,23 @@ def strings(file: pathlib.Path) -> str:
     return COMMAND.sub("", "\n".join(text[1:-1] for line in lines for text in STRING.findall(line)))
 
 
+def translated_names(root: pathlib.Path) -> set[str]:
+    """Returns the names that user_names() in apps/common/option_words.cpp lists, or derives from the table."""
+    rows = [line for line in (root / TABLE).read_text().splitlines() if ".section = " in line]
+    names = fields_in_table("\n".join(rows))
+    names |= {name.replace("MemberOptions", other) for name in names
+              for other in ("CoordinatorOptions", "InspectorOptions")}
+    names |= {f"{enum}::{word}" for enum, words in re.findall(r'"(\w+)", \.choices = "(.+?)"', "\n".join(rows))
+              for word in words.split("|")}
+    return names | set(OF_LIBRARY.findall(strings(root / "apps/common/option_words.cpp")))
+
+
 def main(root: pathlib.Path) -> int:
-    known = set(OF_LIBRARY.findall(strings(root / "apps/common/option_words.cpp")))
+    known = translated_names(root)
     wrong = []
     for file in sorted(path for path in (root / "src").rglob("*") if path.suffix in (".h", ".cpp")):
-        text = strings(file)
+        # The table's help is written for the command line, and is no message of the library.
+        text = strings(file) if file != root / TABLE else ""
         wrong += [f"{file.relative_to(root)}: {name} is no name in C++" for name in OF_COMMAND_LINE.findall(text)]
         wrong += [f"{file.relative_to(root)}: apps/common/option_words.cpp doesn't know {name}"
                   for name in OF_LIBRARY.findall(text) if name not in known]

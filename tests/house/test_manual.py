@@ -12,7 +12,7 @@ ROOT = Path(__file__).parents[2]
 for module in "mkdocs", "pymdownx", "pygments":
     pytest.importorskip(module)
 bs4 = pytest.importorskip("bs4")
-if not shutil.which("doxygen") or not Path("/usr/share/javascript/lunr").exists():
+if not shutil.which("doxygen") or not shutil.which("node") or not Path("/usr/share/javascript/lunr").exists():
     pytest.skip("needs script/bootstrap --manual", allow_module_level=True)
 needs_cmark = pytest.mark.skipif(not shutil.which("cmark-gfm"), reason="needs cmark-gfm")
 
@@ -160,6 +160,17 @@ def test_the_right_section_is_among_the_first_three(browser, site, query, sectio
     assert any(address.startswith(section) for address in found[:3]), found
 
 
+def test_a_question_lists_only_the_names_that_it_contains(browser, site):
+    assert search(browser, site, "How do I back up a group?")[0] == {}
+    names, _ = search(browser, site, "Should I call Group::send_ordered or Registry::create, e.g. for a set point?")
+    assert {"quorate::Group::send_ordered", "quorate::Registry::create"} <= set(names)
+
+
+def test_the_browser_builds_no_index(browser, site):
+    search(browser, site, "lease")
+    assert browser.execute_script("lunr.Builder = null; return findSections(['leas']).length") > 0
+
+
 def test_lunrs_syntax_only_separates_words(browser, site):
     expected = search(browser, site, "title lease clock drift 2 fence 1")
     assert expected[1]
@@ -176,6 +187,8 @@ def test_a_query_without_results_says_so(browser, site, query, message):
     ("Group::request_vote", "quorate::Group::request_vote"),
     ("quorate_am_leader()", "quorate_am_leader"),
     ("Client.get", "quorate.Client.get"),
+    ("What does Group::request_vote return if there is no quorum?", "quorate::Group::request_vote"),
+    ("Can quorate_am_leader() block?", "quorate_am_leader"),
 ])
 def test_a_name_leads_to_the_api_reference_and_back(browser, site, query, name):
     browser.get((site / "docs/how-to/python.html").as_uri())

@@ -10,6 +10,8 @@ if(NOT QUORATE_SANITIZE)
   add_test(NAME install.requirements COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/requirements.sh $<TARGET_FILE:quorate_cli>)
   set_tests_properties(install.subproject install.requirements PROPERTIES LABELS install TIMEOUT 300 PROCESSORS 3
                        ENVIRONMENT CXX=${CMAKE_CXX_COMPILER} SKIP_RETURN_CODE 77)
+  add_test(NAME install.directories COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_dirs.sh)
+  set_tests_properties(install.directories PROPERTIES LABELS install TIMEOUT 300 ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
   add_test(NAME install.bootstrap COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap.sh)
   set_tests_properties(install.bootstrap PROPERTIES LABELS install TIMEOUT 120)
   add_test(NAME install.permitted_calls

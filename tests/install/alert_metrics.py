@@ -42,16 +42,16 @@ def await_series(executable, options, selectors):
 
 def main(executable, root):
     rules = (root / "packaging/alerts.yml").read_text()
-    selectors = sorted(set(SELECTOR.findall(rules)))
+    findings = re.findall(r'\bfinding="\w+"', rules)
+    selectors = sorted({*SELECTOR.findall(rules), *(("quorate_finding", each) for each in findings)})
     alerts = re.findall(r"- alert: (\w+)", rules)
-    assert selectors and alerts
+    assert findings and alerts
     manual = (root / "docs/reference/metrics.md").read_text()
     for name in [name for name, _ in selectors] + alerts:
         assert f"`{name}`" in manual, f"metrics.md does not list {name}"
 
-    # Skip the metrics that need a state machine or a peer. tests/python/test_{replicated,paths}.py check those.
-    absent = ("quorate_machine_", "quorate_replica_", "quorate_path_")
-    selectors = [each for each in selectors if not each[0].startswith(absent)]
+    # Skip the metrics that need a peer. tests/python/test_paths.py checks those.
+    selectors = [each for each in selectors if not each[0].startswith("quorate_path_")]
     of_fence = [each for each in selectors if each[0].startswith("quorate_fence_")]
     await_series(executable, ["--size", "1"], [each for each in selectors if each not in of_fence])
     await_series(executable, ["--pair", "--fence", "exit 3"], of_fence)

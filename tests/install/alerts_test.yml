@@ -3,7 +3,7 @@ rule_files: [../../packaging/alerts.yml]
 evaluation_interval: 15s
 
 tests:
-  - name: A healthy pair raises no alert across a switch-over, and neither does a leaderless group
+  - name: A healthy pair raises no alert across a switch-over, and neither does a group that is being founded
     interval: 15s
     input_series:
       - {series: 'quorate_program_state{group="A", instance="anna", state="active"}', values: 1x8 0 0x30}
@@ -15,19 +15,16 @@ tests:
       - {series: 'quorate_program_restarts_total{group="A", instance="anna"}', values: 7x8 8x31}
       - {series: 'quorate_leader_changes_total{group="A", instance="anna", trigger="transfer"}', values: 0+1x40}
       - {series: 'quorate_leader_changes_total{group="A", instance="anna", trigger="timeout"}', values: 0x8 1x31}
-      - {series: 'quorate_may_fail{group="A", instance="anna"}', values: 1x40}
-      - {series: 'quorate_may_fail{group="A", instance="bert"}', values: 0x40}
-      - {series: 'quorate_has_leader{group="A", instance="anna"}', values: 1x40}
-      - {series: 'quorate_has_leader{group="A", instance="bert"}', values: 1x40}
-      - {series: 'quorate_has_quorum{group="A", instance="anna"}', values: 1x40}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="no_failure_tolerance", severity="warning"}', values: 0x40}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="no_failure_tolerance", severity="warning"}', values: 1x40}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="no_active_program", severity="critical"}', values: 0x8 1 0x30}
+      - {series: 'quorate_state{group="A", instance="anna", state="leader"}', values: 1x40}
       - {series: 'quorate_term{group="A", instance="anna"}', values: 3x40}
       - {series: 'quorate_members{group="A", instance="anna", job="quorate"}', values: 3x40}
       - {series: 'up{instance="anna", job="quorate"}', values: 1x40}
       - {series: 'up{instance="printer", job="office"}', values: 0x40}
-      - {series: 'quorate_may_fail{group="leaderless", instance="anna"}', values: 0x40}
-      - {series: 'quorate_has_leader{group="leaderless", instance="anna"}', values: 0x40}
-      - {series: 'quorate_has_quorum{group="leaderless", instance="anna"}', values: 0x40}
-      - {series: 'quorate_term{group="leaderless", instance="anna"}', values: 0x40}
+      - {series: 'quorate_finding{group="new", instance="anna", finding="not_joined", severity="critical"}', values: 1x8 0x32}
+      - {series: 'quorate_term{group="new", instance="anna"}', values: 0x8 1x32}
     promql_expr_test:
       - {expr: 'max_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: []}
 
@@ -38,6 +35,8 @@ tests:
       - {series: 'quorate_program_state{group="down", instance="anna", state="active"}', values: 1 stale}
       - {series: 'quorate_program_state{group="loop", instance="anna", state="active"}', values: 1x80}
       - {series: 'quorate_program_restarts_total{group="loop", instance="anna"}', values: 0+3x80}
+      - {series: 'quorate_finding{group="unscraped", instance="third", finding="no_active_program", severity="critical"}', values: 1x80}
+      - {series: 'quorate_finding{group="repaired", instance="third", finding="no_active_program", severity="critical"}', values: 1x80}
       - {series: 'quorate_program_state{group="repaired", instance="anna", state="active"}', values: 1x80}
       - {series: 'quorate_program_restarts_total{group="repaired", instance="anna"}', values: 0+3x10 30x70}
     alert_rule_test:
@@ -50,16 +49,19 @@ tests:
             exp_annotations: {summary: No program stays active in down.}
           - exp_labels: {severity: critical, group: loop}
             exp_annotations: {summary: No program stays active in loop.}
+          - exp_labels: {severity: critical, group: unscraped}
+            exp_annotations: {summary: No program stays active in unscraped.}
 
   - name: A standby in a crash loop is reported, even if another group has a ready standby
     interval: 15s
     input_series:
       - {series: 'quorate_program_state{group="A", instance="anna", state="active"}', values: 1x10}
-      - {series: 'quorate_program_state{group="A", instance="bert", state="ready"}', values: 0x10}
-      - {series: 'quorate_program_state{group="A", instance="bert", state="failed"}', values: 1x10}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="no_ready_standby", severity="warning"}', values: 1x10}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="program_failed", severity="warning", member="bert"}', values: 1x10}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="program_failed", severity="warning"}', values: 1x10}
       - {series: 'quorate_program_restarts_total{group="A", instance="bert"}', values: 0+3x10}
       - {series: 'quorate_program_state{group="B", instance="anna", state="active"}', values: 1x10}
-      - {series: 'quorate_program_state{group="B", instance="bert", state="ready"}', values: 1x10}
+      - {series: 'quorate_finding{group="B", instance="anna", finding="no_ready_standby", severity="warning"}', values: 0x10}
     alert_rule_test:
       - {alertname: QuorateSeveralActivePrograms, eval_time: 2m, exp_alerts: []}
       - alertname: QuorateNoReadyStandby
@@ -75,7 +77,7 @@ tests:
       - alertname: QuorateProgramFailed
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: bert, state: failed}
+          - exp_labels: {severity: warning, group: A, instance: bert, finding: program_failed}
             exp_annotations: {summary: The program or the health check of A fails on bert.}
 
   - name: A failed fence is reported, and a successful one is not
@@ -83,6 +85,18 @@ tests:
     input_series:
       - {series: 'quorate_fence_failures_total{group="A", instance="anna"}', values: 0x3 1x10}
       - {series: 'quorate_fence_failures_total{group="A", instance="bert"}', values: 0x14}
+    alert_rule_test:
+      - alertname: QuorateFenceFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, instance: anna}
+            exp_annotations: {summary: The fence of A has failed on anna.}
+
+  - name: A failed fence is reported after a target's own group label has changed
+    interval: 15s
+    input_series:
+      - {series: 'quorate_fence_failures_total{exported_group="A", group="old", instance="anna"}', values: 0 1 1 stale}
+      - {series: 'quorate_fence_failures_total{exported_group="A", group="new", instance="anna"}', values: _x3 1 2x10}
     alert_rule_test:
       - alertname: QuorateFenceFailed
         eval_time: 2m
@@ -120,9 +134,10 @@ tests:
     input_series:
       - {series: 'quorate_members{group="A", instance="bert", job="quorate"}', values: 3 stale}
       - {series: 'up{instance="bert", job="quorate"}', values: 1 0x20}
-      - {series: 'quorate_may_fail{group="A", instance="anna"}', values: 1 0x20}
-      - {series: 'quorate_has_leader{group="A", instance="anna"}', values: 1x10 0x10}
-      - {series: 'quorate_has_quorum{group="A", instance="anna"}', values: 1x10 0x10}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="no_failure_tolerance", severity="warning"}', values: 0 1x9 0x10}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="no_quorum", severity="critical"}', values: 0x10 1 0x9}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="not_joined", severity="critical"}', values: 0x11 1x9}
+      - {series: 'quorate_state{group="A", instance="anna", state="leader"}', values: 1x10 0x10}
       - {series: 'quorate_term{group="A", instance="anna"}', values: 3x10 0x10}
     alert_rule_test:
       - alertname: QuorateMemberDown
@@ -136,6 +151,11 @@ tests:
           - exp_labels: {severity: warning, group: A}
             exp_annotations: {summary: A loses its quorum if one more voter fails.}
       - {alertname: QuorateNoQuorum, eval_time: 10m, exp_alerts: []}
+      - alertname: QuorateNoQuorum
+        eval_time: 11m45s
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, instance: anna}
+            exp_annotations: {summary: anna has no quorum in A.}
       - alertname: QuorateNoQuorum
         eval_time: 20m
         exp_alerts:
@@ -156,9 +176,8 @@ tests:
   - name: A faulty replica and a filling state machine are reported
     interval: 1m
     input_series:
-      - {series: 'quorate_replica_problem{group="A", machine="table", replica="bert"}', values: 0 0 1 1 1}
-      - {series: 'quorate_machine_command_bytes{group="A", machine="table"}', values: 50 50 80 80 80}
-      - {series: 'quorate_machine_command_limit_bytes{group="A", machine="table"}', values: 100 100 100 100 100}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="replica_problem", severity="warning", machine="table", replica="bert"}', values: _ _ 1 1 1}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="machine_near_limit", severity="critical", machine="table"}', values: _ _ 1 1 1}
     alert_rule_test:
       - {alertname: QuorateReplicaProblem, eval_time: 1m, exp_alerts: []}
       - {alertname: QuorateMachineNearLimit, eval_time: 1m, exp_alerts: []}
@@ -176,22 +195,23 @@ tests:
   - name: Lasting path problems are reported, and brief ones are not
     interval: 1m
     input_series:
-      - {series: 'quorate_path_state{group="A", instance="anna", peer="bert", endpoint="B", state="down"}', values: 0 1 0 1x20}
-      - {series: 'quorate_path_state{group="A", instance="anna", peer="carl", endpoint="C", state="tcp_only"}', values: 1x20}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="path_down", severity="warning", peer="bert", endpoint="B"}', values: _ 1 stale 1x20}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="path_tcp_only", severity="warning", peer="carl", endpoint="C"}', values: 1x20}
       - {series: 'quorate_path_loss_ratio{group="A", instance="anna", peer="bert", endpoint="A"}', values: 0 0.5 0x6 0.05x15}
     alert_rule_test:
       - {alertname: QuoratePathDown, eval_time: 1m, exp_alerts: []}
       - {alertname: QuoratePathTcpOnly, eval_time: 10m, exp_alerts: []}
       - {alertname: QuoratePathLoss, eval_time: 2m, exp_alerts: []}
+      - {alertname: QuorateFinding, eval_time: 20m, exp_alerts: []}
       - alertname: QuoratePathDown
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna, peer: bert, endpoint: B}
+          - exp_labels: {severity: warning, group: A, instance: anna, peer: bert, endpoint: B, finding: path_down}
             exp_annotations: {summary: anna cannot reach bert at B.}
       - alertname: QuoratePathTcpOnly
         eval_time: 20m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna, peer: carl, endpoint: C}
+          - exp_labels: {severity: warning, group: A, instance: anna, peer: carl, endpoint: C, finding: path_tcp_only}
             exp_annotations: {summary: "anna reaches carl only by TCP: run quorate doctor."}
       - alertname: QuoratePathLoss
         eval_time: 20m
@@ -214,62 +234,74 @@ tests:
   - name: A second leader is reported, but a split that ends by itself is not
     interval: 15s
     input_series:
-      - {series: 'quorate_other_leader{group="A", instance="anna"}', values: 0 1x4}
-      - {series: 'quorate_other_leader{group="A", instance="bert"}', values: 0x3 1}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="other_leader", severity="critical"}', values: 0 1x4}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="other_leader", severity="critical"}', values: 0x3 1}
     alert_rule_test:
       - alertname: QuorateOtherLeader
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: critical, group: A, instance: anna}
+          - exp_labels: {severity: critical, group: A, instance: anna, finding: other_leader}
             exp_annotations: {summary: "anna sees a second leader of A: quorate status names it."}
 
   - name: A silent lease holder is reported, but one job of half a minute is not
     interval: 15s
     input_series:
-      - {series: 'quorate_silent_holder{group="A", instance="anna"}', values: 0 1x4}
-      - {series: 'quorate_silent_holder{group="B", instance="bert"}', values: 0x2 1 1}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="silent_holder", severity="warning"}', values: 0 1x4}
+      - {series: 'quorate_finding{group="B", instance="bert", finding="silent_holder", severity="warning"}', values: 0x2 1 1}
     alert_rule_test:
       - alertname: QuorateSilentLeaseHolder
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna}
+          - exp_labels: {severity: warning, group: A, instance: anna, finding: silent_holder}
             exp_annotations:
               summary: "anna keeps the lease of A while its component is silent: run quorate switchover, or state component_timeout."
 
   - name: Differing keys are reported, but not while a change reaches all hosts
     interval: 1m
     input_series:
-      - {series: 'quorate_keys_differ{group="A", instance="anna"}', values: 0 2x6}
-      - {series: 'quorate_keys_differ{group="A", instance="bert"}', values: 0x4 1x2}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="keys_differ", severity="warning"}', values: 0 1x6}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="keys_differ", severity="warning"}', values: 0x4 1x2}
     alert_rule_test:
       - alertname: QuorateKeysDiffer
         eval_time: 7m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna}
+          - exp_labels: {severity: warning, group: A, instance: anna, finding: keys_differ}
             exp_annotations: {summary: "anna authorizes other keys than some members of A: quorate status names them."}
 
   - name: A hung disk is reported, but one long sync is not
     interval: 15s
     input_series:
-      - {series: 'quorate_disk_stalled{group="A", instance="anna"}', values: 0 1x4}
-      - {series: 'quorate_disk_stalled{group="A", instance="bert"}', values: 0x3 1}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="disk_stalled", severity="warning"}', values: 0 1x4}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="disk_stalled", severity="warning"}', values: 0x3 1}
     alert_rule_test:
       - alertname: QuorateDiskStalled
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna}
+          - exp_labels: {severity: warning, group: A, instance: anna, finding: disk_stalled}
             exp_annotations: {summary: "anna cannot write its log: check its disk before you stop another member."}
 
-  - name: A wrong clock is reported, but an imprecise measurement is not
+  - name: A wrong clock is reported
     interval: 15s
     input_series:
-      - {series: 'quorate_clock_offset_seconds{group="A", instance="anna"}', values: -37x4}
-      - {series: 'quorate_clock_offset_error_seconds{group="A", instance="anna"}', values: 0.001x4}
-      - {series: 'quorate_clock_offset_seconds{group="A", instance="bert"}', values: 0.08x4}
-      - {series: 'quorate_clock_offset_error_seconds{group="A", instance="bert"}', values: 0.1x4}
+      - {series: 'quorate_finding{group="A", instance="anna", finding="clock_offset", severity="warning"}', values: 1x4}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="clock_offset", severity="warning"}', values: 0x4}
     alert_rule_test:
       - alertname: QuorateClockOffset
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: warning, group: A, instance: anna}
+          - exp_labels: {severity: warning, group: A, instance: anna, finding: clock_offset}
             exp_annotations: {summary: "The clock of anna differs from the majority's: check its time service."}
+
+  - name: A lasting finding without an alert of its own is reported once
+    interval: 1m
+    input_series:
+      - {series: 'quorate_finding{group="A", instance="anna", finding="budget_holder_silent", severity="warning"}', values: 1x6}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="budget_holder_silent", severity="warning", member="anna"}', values: 1x6}
+      - {series: 'quorate_finding{group="A", instance="bert", finding="no_leader", severity="critical"}', values: 1 0x5}
+    alert_rule_test:
+      - alertname: QuorateFinding
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, finding: budget_holder_silent}
+            exp_annotations:
+              summary: "A has the finding budget_holder_silent: quorate status gives the cause and the next step."

@@ -215,20 +215,104 @@ void MachineReplica::check_invariants() const {
                   "MachineReplica: the waived commands are sorted for binary searches");
 }
 
-// ---- the loop ----
+// ---- the subsystems and the loop ----
 
-void CommandHandler::check_invariants() const {
+namespace {
+void check_each(const auto&... parts) {
+    (parts.check_invariants(), ...);
+}
+}  // namespace
+
+void MembershipSubsystem::check_invariants() const {
+    QUORATE_CHECK(admission_.has_value() == (group_.raft != nullptr),
+                  "MembershipSubsystem: the parts of an incarnation exist with it");
+    check_each(failure_detector_, founding_, joining_, leaving_, pair_, watch_);
+    if (group_.raft) check_each(*admission_, *rivals_);
+}
+
+void LogSubsystem::check_invariants() const {
+    QUORATE_CHECK(driver_.has_value() == (group_.raft != nullptr),
+                  "LogSubsystem: the parts of an incarnation exist with it");
+    check_each(proposer_);
+    if (group_.raft) check_each(*appender_, *syncs_, *driver_);
+}
+
+void MessageSubsystem::check_invariants() const {
+    check_each(mirrors_);
+}
+
+void MachineSubsystem::check_invariants() const {
+    if (checkpoints_) check_each(*checkpoints_);
+}
+
+void RequestQueue::check_invariants() const {
     QUORATE_CHECK(!staged_ || !backlog_.empty(),
-                  "CommandHandler: an unfinished copy belongs to a postponed command");
+                  "RequestQueue: an unfinished copy belongs to a postponed command");
+}
+
+namespace {
+/// The subsystems' names, in the order of GroupLoop::Impl::in_opening_order_.
+constexpr std::array subsystem_names{"membership", "lease",    "voting",   "log",
+                                     "machines",   "sessions", "messages", "status"};
+}  // namespace
+
+void Subsystem::run_for_check() {
+    run();
+    conclude();
+}
+
+std::vector<std::string> GroupLoop::active_subsystems() const {
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < subsystem_names.size(); ++i) {
+        if (impl_->in_opening_order_.at(i)->is_active()) names.emplace_back(subsystem_names.at(i));
+    }
+    return names;
+}
+
+void GroupLoop::check_skipped_subsystems(const std::function<std::uint64_t()>& outputs) {
+    Context& context = impl_->context_;
+    if (finished() || context.has_news()) return;  // After news, the next turn runs all of them.
+    const auto observe = [&] {
+        impl_->log_.forward();
+        const Raft* replica = raft();
+        base::Random random = context.random;
+        return std::array<std::uint64_t, 6>{outputs() + impl_->sender_.frames_sent(),
+                                            replica != nullptr ? replica->log().last_index() : 0,
+                                            context.last_write,
+                                            random.next(),
+                                            context.copy_budget.left(),
+                                            context.has_news() ? 1U : 0U};
+    };
+    constexpr std::array effects{"sent or published something", "appended an entry",
+                                 "written to the disk",         "drawn a random number",
+                                 "proposed a command",          "changed the status"};
+    for (std::size_t i = 0; i < subsystem_names.size(); ++i) {
+        Subsystem& skipped = *impl_->in_opening_order_.at(i);
+        if (skipped.is_active()) continue;
+        const auto before = observe();
+        const TimerTable timers = context.timers;
+        skipped.run_for_check();
+        const auto after = observe();
+        const auto would_have = [i](const std::string& effect) {
+            return std::string("GroupLoop: the skipped subsystem ") + subsystem_names.at(i) +
+                   " would have " + effect;
+        };
+        for (std::size_t kind = 0; kind < effects.size(); ++kind)
+            QUORATE_CHECK(before.at(kind) == after.at(kind), would_have(effects.at(kind)));
+        // A time that is converted from another clock moves slightly with each conversion.
+        QUORATE_CHECK(
+            context.timers.next_wake_up() + std::chrono::milliseconds(1) >= timers.next_wake_up(),
+            would_have("armed an earlier timer"));
+        context.timers = timers;
+    }
 }
 
 void GroupLoop::check_invariants() const {
-    const Parts& parts = impl_->parts_;
-    const Context& context = parts.context;
-    const GroupState& group = parts.group;
-    const bool is_inside = parts.inside.has_value();
-    QUORATE_CHECK(is_inside == (group.raft != nullptr) && is_inside == (group.machine != nullptr),
-                  "GroupLoop: the parts of an incarnation exist together");
+    const Context& context = impl_->context_;
+    const GroupState& group = impl_->group_;
+    const bool is_inside = group.raft != nullptr;
+    QUORATE_CHECK(is_inside == (group.machine != nullptr),
+                  "GroupLoop: the replica and its state machine exist together");
     const Phase phase = context.life.phase();
     const bool needs_incarnation = phase == Phase::catching_up || phase == Phase::evicted ||
                                    (context.life.is_joined() && !context.is_leaderless());
@@ -239,11 +323,10 @@ void GroupLoop::check_invariants() const {
     QUORATE_CHECK(context.life.is_joined() == group.has(context.self),
                   "GroupLoop: a member has joined exactly if its roster lists it");
 
-    const auto check = [](const auto&... each) { (each.check_invariants(), ...); };
-    check(parts.peers, parts.leadership, parts.failure_detector, parts.founding, parts.joining,
-          parts.leaving, parts.pair, parts.watch, parts.proposer, parts.mirrors, impl_->commands_);
-    if (const auto& in = parts.inside)
-        check(in->admission, in->rivals, in->appender, in->syncs, in->driver, in->checkpoints);
+    QUORATE_CHECK(!context.life.has_stopped() || context.requests.size() == 0,
+                  "GroupLoop: a stopped member has completed every request");
+    check_each(impl_->peers_, impl_->lease_.leadership(), impl_->membership_, impl_->log_,
+               impl_->messages_, impl_->machines_, impl_->requests_);
 }
 
 }  // namespace quorate::group

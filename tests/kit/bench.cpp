@@ -1,4 +1,4 @@
-// Measures the wall time of simulated runs, teardown included (docs/reference/benchmarks.md).
+// Measures the wall time of simulated runs, teardown included (bench/README.md).
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>

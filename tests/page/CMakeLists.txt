@@ -6,10 +6,13 @@ if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
 endif()
 set(kinds data metrics server standby terminal)
 if(NOT QUORATE_SANITIZE)
-  list(APPEND kinds browser failures network partition)  # under a sanitizer, the other tests cover the same server code
+  list(APPEND kinds browser budgets failures network partition)  # under a sanitizer, the other tests cover the same server code
+  add_executable(page_holder holder.cpp)
+  target_link_libraries(page_holder PRIVATE quorate::quorate test_flags)
 endif()
 set(environment QUORATE=$<TARGET_FILE:quorate_cli> QUORATE_HAS_ZLIB=$<BOOL:${QUORATE_ZLIB_FOUND}>
-                PYTHONPATH=${PROJECT_BINARY_DIR}/python)  # the holders of a budget use the Python package
+                QUORATE_HOLDER=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/page_holder
+                PYTHONPATH=${PROJECT_BINARY_DIR}/python)  # some holders of a budget use the Python package
 foreach(kind IN LISTS kinds)
   add_test(NAME Page.${kind} COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -s -p no:cacheprovider --tb=short test_${kind}.py
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -28,7 +28,7 @@ FAINT_TEXTS = """
 
 # A script that returns the texts that are wider than their box, or that leave the viewport.
 CUT_OFF = """
-    return [...document.querySelectorAll(".name, .value, .where, .clock, .timeline span, #switchovers bdi")]
+    return [...document.querySelectorAll(".name, .value, .where, .clock, .timeline li > *, #switchovers bdi")]
         .filter((at) => at.offsetParent)
         .filter((at) => at.scrollWidth > at.clientWidth + 1 || at.getBoundingClientRect().right > innerWidth)
         .map((at) => at.textContent);"""

@@ -39,7 +39,7 @@ def test_reports_the_leader_and_the_cause_of_the_election_after_a_kill(plant: Pl
     after = page.shows(lambda data: conditions(data).get(victim) == "gone" and data["leader"] and data["may_fail"] == 0
                        and data["elections"][0]["leader"] == data["leader"]["id"])
     assert after["health"] == "warning"
-    assert f"{victim} is no longer in the group." in problems(after) and "One more failure" in problems(after)
+    assert f"1 of 3 members is missing: {victim} at" in problems(after) and "One more failure" in problems(after)
     assert after["elections"][0]["why"] in (f"{victim} left or failed", f"{victim} timed out")
     assert after["elections"][0]["took_us"] > 0
 

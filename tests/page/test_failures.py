@@ -1,12 +1,14 @@
 """Tests in Chromium that the page shows no failure as a success."""
 
+import json
 import signal
+import subprocess
 import time
 from pathlib import Path
 
 import pytest
 from browser import Browser
-from plant import PATIENCE, Json, Member, Page, Plant, until
+from plant import PATIENCE, QUORATE, Json, Member, Page, Plant, Site, until
 
 THREE = ["ada", "bob", "cleo"]
 
@@ -29,9 +31,18 @@ def kill_all(browser: Browser, plant: Plant) -> list[Member]:
     return members
 
 
+def restart_page(browser: Browser, plant: Plant, page: Page) -> Page:
+    page.process.kill()
+    page = plant.page()
+    browser.driver.get(page.url)
+    return page
+
+
 def agree(page: Page, requester: Member, in_ms: int, topic: str) -> None:
+    voters = len(page.shows(bool)["members"])
     requester.ask(f"request-action consensus {min(in_ms - 100, 15000)} {in_ms} {topic}")
-    page.shows(lambda data: [len(each["members"]) for each in data["actions"] if each["topic"] == topic] == [3])
+    page.shows(lambda data: [len(each["members"]) for each in data["actions"] if each["topic"] == topic]
+               == [voters])
 
 
 def time_of_day(milliseconds: int) -> str:
@@ -69,6 +80,10 @@ def test_an_action_and_a_leader_are_lost_when_all_volatile_members_restart(brows
     browser.shows("#headline", "Needs attention")
     browser.check_layout("lost")
 
+    # No member knows of the action any more.
+    restart_page(browser, plant, page)
+    browser.shows("#problems", 'ada, bob and cleo lost the timed action "close breaker 7"')
+
 
 def test_a_durable_group_keeps_its_action_but_shows_the_time_without_a_leader(
     browser: Browser, plant: Plant, tmp_path: Path
@@ -85,6 +100,78 @@ def test_a_durable_group_keeps_its_action_but_shows_the_time_without_a_leader(
     until(lambda: (browser.text("#headline"), browser.text("#actions .badge"), browser.texts("#actions .number")),
           lambda seen: seen == ("All is well", "agreed", ["waiting"] * 3))
     browser.shows(".timeline .gap:not(.now)", "no leader")
+    assert "requested by ada" in browser.text("#actions")
+
+    # The members have stored the action, but not the time of its request.
+    page = restart_page(browser, plant, page)
+    until(lambda: browser.texts("#actions .number"), lambda seen: seen == ["waiting"] * 3)
+    assert "0000" not in browser.text("#actions") and page.shows(bool)["actions"][0]["opened_ms"] is None
+
+
+def test_an_action_stays_agreed_if_one_member_restarts_and_is_in_doubt_if_all_die(
+    browser: Browser, plant: Plant
+) -> None:
+    options = ("--size", "5", "--vote", "yes")
+    members = plant.start([*THREE, "dan", "eve"], *options)
+    page = show(browser, plant, 5)
+    agree(page, members[0], 3600000, "close breaker 7")
+    follower = plant.members["dan" if page.is_well(5)["leader"]["name"] == "eve" else "eve"]
+    plant.kill(follower.name)
+    plant.restart(follower, *options).told(event="action_missed")
+
+    # This page has never seen the former process, so it shows the new one's report.
+    browser.driver.get(plant.page().url)
+    until(lambda: (browser.text("#actions .badge"), sorted(browser.texts("#actions .number"))),
+          lambda seen: seen == ("agreed", ["waiting"] * 4 + ["will not act"]))
+    page.is_well(5)
+    browser.driver.get(page.url)
+    until(lambda: (browser.text("#actions .badge"), sorted(browser.texts("#actions .number"))),
+          lambda seen: seen == ("agreed", ["lost"] + ["waiting"] * 4))
+
+    members = kill_all(browser, plant)
+    browser.shows("#problems", 'No member can confirm the timed action "close breaker 7"')
+    assert browser.text("#actions .badge") == "unknown" and "waiting" not in browser.text("#actions")
+    for member in members[:3]:
+        plant.restart(member, *options)
+    browser.shows("#problems", 'ada, bob, cleo and 2 more lost the timed action "close breaker 7"')
+
+
+def test_a_freeze_of_all_members_is_a_period_without_a_leader(browser: Browser, plant: Plant) -> None:
+    # With one member, the same leadership is certain to continue.
+    [ada] = plant.start(["ada"], "--size", "1")
+    page = show(browser, plant, 1)
+    browser.shows(".timeline .now", "ada")
+    ada.process.send_signal(signal.SIGSTOP)
+    await_outage_of_a_second(page)
+    ada.process.send_signal(signal.SIGCONT)
+    until(lambda: browser.texts(".timeline bdi"), lambda names: names[-3:] == ["ada", "no leader", "ada"])
+
+
+def test_the_survivor_of_a_pair_waits_with_the_advice_of_status_and_the_metrics(browser: Browser, plant: Plant) -> None:
+    members = [plant.start([name], "--pair", "--metrics", "127.0.0.1:0")[0] for name in ("anna", "bert")]
+    for member in members:
+        member.ask("ready on")
+    page = plant.page()
+    active = page.shows(lambda data: data["health"] == "good" and data["standby"] and data["standby"]["ready"])
+    browser.driver.get(page.url)
+    browser.shows("#figures", "can take over")
+    plant.kill(active["standby"]["active"])
+    [survivor] = plant.members.values()
+    browser.shows("#problems", "run `quorate continue-alone` on this one")
+    assert browser.text("#ready") == "none" and "can take over" not in browser.text("#figures")
+    browser.check_layout("survivor")
+
+    status = (QUORATE, "status", "--connect", survivor.endpoint)
+    metrics = Site(survivor.told(event="metrics")["url"].removeprefix("http://").removesuffix("/metrics"))
+
+    def agrees() -> bool:
+        problems = json.loads(subprocess.check_output([*status, "--json"]))["problems"]
+        text = subprocess.check_output(status, text=True)
+        raised = {line.split('"')[3] for line in metrics.request("/metrics")[1].decode().splitlines()
+                  if line.startswith("quorate_finding{") and line.endswith(" 1")}
+        return (browser.texts("#problems li")[:len(problems)] == [each["text"] for each in problems] and
+                all(each["text"] in text for each in problems) and raised == {each["finding"] for each in problems})
+    until(agrees)
 
 
 def test_an_action_is_partly_lost_if_one_member_dies_before_it_is_due(browser: Browser, plant: Plant) -> None:
@@ -94,8 +181,7 @@ def test_an_action_is_partly_lost_if_one_member_dies_before_it_is_due(browser: B
     plant.kill("cleo")
     browser.shows("#actions tr.critical", "cleolost")
     plant.restart(cleo, "--vote", "yes")
-    # The restarted member reports that it was absent during the vote, unless the action is over by then.
-    until(lambda: browser.text("#actions .badge.critical"), lambda word: word in ("partly lost", "missed"))
+    browser.shows("#actions .badge.critical", "partly lost")
     browser.shows("#problems", 'cleo lost the timed action "close breaker 7"')
 
 
@@ -144,7 +230,7 @@ def test_warns_about_the_departed_members_of_a_leaderless_group(
     plant.kill("bob")
     plant.kill("cleo")
     until(lambda: browser.texts("#members .critical .name"), lambda names: names == ["bob", "cleo"])
-    browser.shows("#problems", "are no longer in the group")
+    browser.shows("#problems", "2 of 3 members are missing: bob at")
     assert (browser.text("#headline"), browser.text("#figures .warning")) == ("Needs attention", "Members1of 3")
 
     # A page that starts now knows only the stated size.
@@ -163,7 +249,7 @@ def test_a_group_that_lost_its_majority_is_not_described_as_new(browser: Browser
         browser.driver.get(each.url)
         browser.shows("#problems", "The group has lost its quorum")
         browser.shows(".timeline .gap.now", "no leader")
-        assert browser.text("#headline") == "No quorum" and "found" not in browser.text("#verdict").lower()
+        assert browser.text("#headline") == "No quorum" and "not joined" not in browser.text("#verdict")
 
 
 def test_shows_the_due_time_of_an_action_and_the_yes_votes_that_a_poll_needs(browser: Browser, plant: Plant) -> None:

@@ -235,9 +235,11 @@ def test_turning_keys_on_keeps_a_machine_in_maintenance(tmp_path, durable):
 def test_the_page_service_prefers_its_own_key(tmp_path, files, options):
     unit = (ROOT / "packaging/quorate-page@.service").read_text().replace("\\\n", " ")
     script = re.search(r"ExecStart=sh -c '(.*)'", unit)[1]
-    for old, new in {"exec quorate": "echo", "$$": "$", "%i": "pump", "%d": "CREDENTIALS", "/etc/quorate/": ""}.items():
+    for old, new in {"exec quorate": "echo", "$$": "$", "%i": "pump", "/etc/quorate/": ""}.items():
         script = script.replace(old, new)
     for name in files:
         (tmp_path / name).touch()
+    assert "%" not in script, "systemd 249 lacks newer specifiers, such as %d"
+    script = "CREDENTIALS_DIRECTORY=CREDENTIALS; " + script
     assert subprocess.check_output(["sh", "-c", script], cwd=tmp_path, text=True) == \
         f"page --config pump.conf{options}\n"

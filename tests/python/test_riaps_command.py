@@ -162,7 +162,7 @@ def test_a_killed_actor_gives_its_signal_as_the_status(launch: Launch, number: i
     ("app Plant { on all Failing; }", "--size Grd.north=2", "no group Grd"),
     ("app Plant { on all Failing; }", "--size Grid.=2", "invalid group `Grid.`"),
     ("app Plant { on all Failing; }", "--timer clock=2", "no timer clock"),
-    ("app Plant { on all Failing; }", "--component-timeout 1s", "invalid value `1s` for --component-timeout"),
+    ("app Plant { on all Failing; }", "--component-timeout 1s", "--component-timeout must be an integer from 0 to"),
     ("app Plant { on all Failing; }", "--priority 256", "priority"),
     ("app Plant { on all Failing; }", "--heartbeat-ms 500", "heartbeat"),
 ])

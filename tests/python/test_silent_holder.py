@@ -56,6 +56,7 @@ def test_the_status_the_page_and_the_metrics_report_a_silent_holder(plant: Plant
     for group, value in (silent.holder, 1), (silent.others[0], 0):
         text = quorate.prometheus_text("feeder.A", group.metrics())
         assert f'quorate_silent_holder{{group="feeder.A"}} {value}' in text
+        assert f'finding="silent_holder",severity="warning"}} {value}' in text
 
     plant.until(lambda: not silent.others[0].status().silent_holder)
     assert silent.holder.am_leader()

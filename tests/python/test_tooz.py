@@ -293,10 +293,10 @@ def test_two_coordinators_share_a_url_with_keys_seeds_and_a_fixed_port(tmp_path:
 @pytest.mark.parametrize("rest, sentence", [
     ("a&sise=3", "unknown URL option sise"),
     ("a&size=", "size has no value"),
-    ("a&size=-1", "non-negative integer"),
+    ("a&size=-1", "size must be an integer from 1 to 1000"),
     ("a&size=0", "size"),
     ("a&timeout=soon", "seconds"),
-    ("a&profile=quick", "invalid profile `quick`: expected rt"),
+    ("a&profile=quick", "profile must be one of rt"),
     ("a&role=witness", "invalid role `witness`: expected member"),
     ("a&key=/nowhere", "/nowhere"),
     ("a&listen=tcp://no-such-interface:0", "size of 2 or more"),

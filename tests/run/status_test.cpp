@@ -77,6 +77,7 @@ TEST_F(StandbyStatus, RecordsCauseOfEachSwitchover) {
     member("anna").send_signal(SIGSTOP);
     EXPECT_EQ(switchover(4), "anna>bert partition");
     member("anna").send_signal(SIGCONT);
+    EXPECT_TRUE(eventually([&] { return switchover(4) == "anna>bert hang"; }));
     ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
     member("bert").send_signal(SIGTERM);
     EXPECT_EQ(switchover(5), "bert>anna planned");

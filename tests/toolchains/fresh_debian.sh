@@ -29,4 +29,8 @@ chroot "$root" env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin LANG=C.U
     cmake --install build/release >/dev/null
     tests/install/make_and_run.sh /relay
     script/test 2>&1 | tee -a /build.log
+    # A new system also needs the tests of the executable, the examples and Python.
+    cmake --preset release -DQUORATE_TESTS_LEFT_OUT="exploration;fuzz;integration;tutorial;zookeeper"
+    cmake --build --preset release 2>&1 | tee -a /build.log
+    QUORATE_FEWER_RUNS=1 ctest --test-dir build/release --output-on-failure -j 6 -LE slow
     ! grep -E "warning: .*\[-W|CMake Warning" /build.log' </dev/null

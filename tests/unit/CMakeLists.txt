@@ -1,5 +1,5 @@
 # Unit tests, in one program per module.
-foreach(module base raft registry consensus codec wire storage channel net standby group zookeeper serving ensemble observe apps)
+foreach(module base raft registry consensus codec wire storage channel net standby health group zookeeper serving ensemble observe apps)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*.cpp)
   if(sources AND TARGET quorate_${module})
     quorate_test(unit_${module} SOURCES ${sources} LINK quorate_${module} LABELS unit SLOTS 2)
@@ -9,7 +9,8 @@ foreach(module channel storage group)
   target_link_libraries(unit_${module} PRIVATE invariants_${module})
 endforeach()
 target_link_libraries(unit_serving PRIVATE invariants_group)
-# The codec's headers use the generated Cap'n Proto types.
+# The codecs' headers use the generated Cap'n Proto types.
+target_link_libraries(unit_consensus PRIVATE quorate_schemas)
 target_link_libraries(unit_codec PRIVATE quorate_schemas)
 # One test uses them to build malformed frames.
 target_link_libraries(unit_wire PRIVATE quorate_schemas)

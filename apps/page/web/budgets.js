@@ -5,7 +5,8 @@ import {bar, el, nothing, table} from "./elements.js";
 const amount = (number) => (Number.isSafeInteger(number) ? number.toLocaleString("en-GB") : number.toExponential(2));
 
 /** Returns the badge of a holder that is not in order, or false. */
-const flaw = ({hung, gone, problem}) => (problem && "refused") || (gone && "gone") || (hung && "hung");
+const flaw = ({hung, gone, silent, problem}) =>
+  (problem && "refused") || (hung && "hung") || (silent && "silent") || (gone && "gone");
 
 function holder(each, total) {
   const {name, want, share} = each;

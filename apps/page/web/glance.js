@@ -7,7 +7,7 @@ export function verdict({health, headline, problems}) {
     el("span.sign", icon(health)),
     el("div",
        el("h2", {id: "headline"}, headline),
-       problems.length > 0 && el("ul", {id: "problems"}, problems.map((problem) => el("li", problem.text)))),
+       problems.length > 0 && el("ul", {id: "problems", tabindex: 0}, problems.map((problem) => el("li", problem.text)))),
   ];
 }
 
@@ -64,10 +64,12 @@ export function members(all, leader, coordinated, isStandby) {
   const runsProgram = (member) => member.properties.some(isProgramStatus);
   const order = (a, b) => runsProgram(b) - runsProgram(a) || (crowd && rank(a) - rank(b)) ||
                           a.name.localeCompare(b.name, "en", {numeric: true});
-  return el(crowd ? "ul.crowd" : "ul", [...all].sort(order).map((member) => {
+  // Long names get a smaller font, and tiles that fit words of up to 20 characters.
+  const letters = Math.min(20, Math.max(0, ...all.map(({name}) => Math.max(...name.split(/[- ]/).map((word) => word.length)))));
+  return el(crowd ? "ul.crowd" : letters > 8 ? "ul.long" : "ul", {style: `--tile: ${Math.max(12.5, 5 + 0.75 * letters)}rem`}, [...all].sort(order).map((member) => {
     const [tone, shape, words] = standing(member, leader, coordinated, isStandby);
     const properties = member.properties.filter((property) => !isProgramStatus(property) && !isTieBreakerMark(property) &&
-                                                property.name !== "quorate.fence")
+                                                !["quorate.fence", "quorate.silent"].includes(property.name))
       .map(({name, value}) => `${name}: ${value}`).join(" · ");
     const title = [member.name, words, member.endpoint, properties, member.clock && `clock ${member.clock}`]
       .filter(Boolean).join("\n");

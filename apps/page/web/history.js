@@ -9,7 +9,7 @@ function timeline(periods, {leader, live, now}) {
     const lasted = Math.max(0, (i > 0 ? periods[i - 1].from_ms : now) - period.from_ms);
     const goesOn = i === 0 && live && period.leader === leader;
     const words = i === 0 && !goesOn ? "–" : lasted < 1000 ? "<\u00a01\u00a0s" : span(lasted * 1000);
-    const name = period.leader ? period.leader_name : i === 0 && !live ? "unknown" : "no leader";
+    const name = period.leader ? period.leader_name : !period.known || (i === 0 && !live) ? "unknown" : "no leader";
     return el(`li${goesOn ? ".now" : ""}${period.leader ? "" : ".gap"}`,
               {"data-key": period.leader, title: `${name}, from ${moment(period.from_ms)}`,
                style: `flex-grow: ${Math.log10(10 + lasted)}`},
@@ -54,24 +54,32 @@ function entry(poll, [tone, word], ...rest) {
   const details = [poll.needed !== null && count, poll.reason].filter(Boolean).join(" · ");
   return el("li.entry", {"data-key": poll.poll},
             el("h3", el("bdi", poll.topic === null ? "(topic hidden)" : poll.topic || "(no topic)"), " ", el(`span.badge.${tone}`, word)),
-            el("p.aside", `${moment(poll.opened_ms)} · requested by `, el("bdi", poll.requester)),
+            poll.requester !== null &&
+              el("p.aside", poll.opened_ms !== null && `${moment(poll.opened_ms)} · `, "requested by ", el("bdi", poll.requester)),
             details && el("p.aside", details),
             poll.outcome !== "yes" && poll.undecided.length > 0 &&
               el("p.aside", "No vote from ", el("bdi", poll.undecided.join(", "))),
             rest);
 }
 
-export function votes(all, coordinated) {
+/** The state of a pending poll while the page has no live data. */
+const unconfirmed = ["warning", "unknown"];
+
+export function votes(all, coordinated, live) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
-  return el("ol", all.map((poll) => entry(poll, outcomes[poll.outcome], ballots(poll))));
+  return el("ol", all.map((poll) => entry(
+    poll, !live && poll.outcome === "open" ? unconfirmed : outcomes[poll.outcome], ballots(poll))));
 }
 
 const states = {armed: ["unknown", "agreed"], done: ["good", "done"], missed: ["critical", "missed"],
                 lost: ["critical", "lost"], cancelled: ["refused", "cancelled"]};
 
 /** Returns an action's colour class and status text. A yes vote does not show that the action has run. */
-function stateOf(action) {
-  if (action.state === "lost" && action.members.some((each) => each.fate === "done")) return ["critical", "partly lost"];
+function stateOf(action, live) {
+  if (!live && (action.state === "armed" || action.outcome === "open")) return unconfirmed;
+  if (["lost", "missed"].includes(action.state) && action.members.some((each) => each.fate === "done")) {
+    return ["critical", `partly ${action.state}`];
+  }
   return states[action.state] || (action.outcome === "yes" ? states.armed : outcomes[action.outcome]);
 }
 
@@ -81,15 +89,16 @@ function due({clock, due_ms: at}) {
 }
 
 /** Renders how late each member ran a timed action, worst first. */
-function lateness(action) {
+function lateness(action, live) {
   const hasFailed = (each) => ["missed", "lost"].includes(each.fate);
   const badness = (each) => (hasFailed(each) ? Infinity : each.lateness_us === null ? -1 : each.lateness_us);
   const all = [...action.members].sort((a, b) => badness(b) - badness(a) || 0);
   const longest = Math.max(...all.map((each) => each.lateness_us || 0), 1);
   const rows = all.map((each) => {
     const late = each.lateness_us === null ? "" : `${span(each.lateness_us)} late`;
-    const words = {done: late, missed: late ? `missed: ${span(each.lateness_us)}` : "missed", cancelled: "cancelled",
-                   lost: "lost", armed: action.state === "armed" ? "waiting" : "unknown"}[each.fate];
+    const missed = late ? `missed: ${span(each.lateness_us)}` : action.state === "armed" ? "will not act" : "missed";
+    const words = {done: late, missed, cancelled: "cancelled", lost: "lost",
+                   armed: live && action.state === "armed" ? "waiting" : "unknown"}[each.fate];
     return el(hasFailed(each) ? "tr.critical" : "tr", {"data-key": each.id, title: each.reason || null},
               el("th", {scope: "row"}, el("bdi", each.name)),
               el("td.plot", each.lateness_us !== null && bar(each.lateness_us / longest)),
@@ -101,10 +110,10 @@ function lateness(action) {
             el("p.aside", `Allowed lateness: ${span(action.tolerance_us)}`));
 }
 
-export function actions(all, coordinated) {
+export function actions(all, coordinated, live) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   return el("ol", all.map((action) => entry(
-    action, stateOf(action), el("p.due", due(action)),
+    action, stateOf(action, live), el("p.due", due(action)),
     action.members.length === 0 || action.state === "cancelled" ? ballots(action)
-      : [lateness(action), el("details", el("summary", "Ballots"), ballots(action))])));
+      : [lateness(action, live), action.ballots.length > 0 && el("details", el("summary", "Ballots"), ballots(action))])));
 }

@@ -98,14 +98,16 @@ function panels(now) {
   const allBudgets = now.budgets || [];
   const hasRoom = !isStandby && allMachines.length === 0 && allBudgets.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
-  panel("budgets", allBudgets.length > 0, budgets, allBudgets, now.quorum);
+  panel("budgets", allBudgets.length > 0, budgets, allBudgets, now.live && now.quorum);
   panel("machines", allMachines.length > 0, machines, allMachines);
   panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
   panel("elections", true, elections, now.elections || [], now.coordinated, isStandby ? [] : now.timeline || [],
         {leader: now.leader && now.leader.id, live: now.live, now: now.updated_ms});
-  panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);
-  panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, today);
-  panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry, now.data_hidden);
+  panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, now.live, today);
+  panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, now.live, today);
+  const budgetPaths = allBudgets.map((budget) => budget.path);
+  panel("registry", hasRoom || hasUserNodes(now.registry, budgetPaths), registry, now.registry, now.data_hidden,
+        budgetPaths);
   panel("paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
   stackPanels();
 }

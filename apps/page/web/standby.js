@@ -10,7 +10,7 @@ export function programs({active, ready, redundancy}) {
   return [
     active ? figure("active", "Active", active, "drives the output")
            : figure("active", "Active", "none", "output not driven", "critical"),
-    ready.length > 0 ? figure("ready", "Ready", ready.join(", "), "can take over")
+    ready.length > 0 ? figure("ready", "Ready", ready.join(", "), active ? "can take over" : "waiting for the lease")
                      : figure("ready", "Ready", "none", note, tone),
   ];
 }

@@ -1,40 +1,29 @@
-// Searches the manual's sections (search_index.js) and the API's names (api/names.js) with lunr.
+// Searches the manual's sections with lunr (search_index.js), and the API's names (api/names.js).
 "use strict";
 
 const MAX_NAMES = 6, MAX_SECTIONS = 30, EXCERPT_WORDS = 36;
-const WORD = /([\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*)/u;
+// Matches a word of a question that can only be a name: it contains "::", "_" or ".", or ends with "(".
+const NAME = /\w+(?:(?:::|[_.])\w+)+|\w+(?=\()/g;
 
-// Returns the words of `text` in lower case. All other characters only separate words, so none reaches lunr as syntax.
-// A hyphen counts as an underscore, so that an option is found by its name in C++ and on the command line.
-function wordsOf(text) {
-  return text.toLowerCase().split(WORD).filter((_, i) => i % 2).map(word => word.replaceAll("-", "_"));
+// Returns the API's names that contain every part of every word of `text`. The best have the words themselves, and few others.
+function findNames(text) {
+  const words = wordsOf(text), parts = words.flatMap(word => word.split("_")).map(stem);
+  const ranked = [];
+  for (const name of parts.length ? globalThis.apiNames ?? [] : []) {  // A package may lack the API reference.
+    const own = wordsOf(name.title), terms = own.flatMap(termsOf);
+    if (!parts.every(part => terms.includes(part))) continue;
+    const exact = words.filter(word => own.includes(word)).length + name.title.endsWith(text);
+    ranked.push({name, exact, size: terms.length});
+  }
+  return ranked.sort((a, b) => b.exact - a.exact || a.size - b.size).map(each => each.name);
 }
 
-const stems = new Map();  // Stemming takes most of the time to build an index, and most words recur.
-function stem(word) {
-  if (!stems.has(word)) stems.set(word, lunr.stemmer(new lunr.Token(word)).toString());
-  return stems.get(word);
-}
-
-// Returns the terms under which a word is indexed. Those of "request_vote" are itself, "request" and "vote".
-function termsOf(word) {
-  return (word.includes("_") ? [word, ...word.split("_")] : [word]).map(stem);
-}
-
-// Returns the `entries` that match, the best first. `fields` gives the weight of each field that is searched.
-function search(entries, fields, optional, required) {
-  if (!optional.length) return [];  // lunr would return every entry
-  const builder = new lunr.Builder();
-  builder.b(0.3);  // The default of 0.75 lets a one-word heading or a very short section outrank a better match.
-  builder.tokenizer = text => wordsOf(text).flatMap(termsOf).map(term => new lunr.Token(term));
-  for (const [field, boost] of Object.entries(fields)) builder.field(field, {boost});
-  entries.forEach((entry, id) => builder.add({...entry, id}, {boost: entry.weight}));
-  const matches = builder.build().query(query => {
-    // A number, such as an exit status, is more specific than the words around it.
-    for (const term of optional) query.term(term, {boost: /^\d+$/.test(term) ? 2 : 1});
-    query.term(required, {presence: lunr.Query.presence.REQUIRED});
-  });
-  return matches.map(match => entries[match.ref]);
+// Returns the sections that contain any of `terms`, the best first.
+function findSections(terms) {
+  if (!terms.length) return [];  // lunr would return every section
+  // A number, such as an exit status, is more specific than the words around it.
+  const add = query => terms.forEach(term => query.term(term, {boost: /^\d+$/.test(term) ? 2 : 1}));
+  return lunr.Index.load(sectionIndex).query(add).map(match => sections[match.ref]);
 }
 
 function element(tag, ...children) {
@@ -67,15 +56,16 @@ function show(id, found, limit, render) {
 const query = new URLSearchParams(location.search).get("q") ?? "";
 const words = wordsOf(query);
 
-// A name must have every word, so that a question in prose lists no names. A package may lack the API reference.
-const parts = words.flatMap(word => word.split("_")).map(stem);
-const foundNames = search(globalThis.apiNames ?? [], {title: 1}, words.flatMap(termsOf), parts);
+// A question lists only the names that it contains, and takes turns among them.
+const lists = [query.trim(), ...query.match(NAME) ?? []].map(findNames);
+const turns = lists.flatMap(list => list.map((name, rank) => ({name, rank}))).sort((a, b) => a.rank - b.rank);
+const foundNames = [...new Set(turns.map(turn => turn.name))];
 show("names", foundNames, MAX_NAMES, (link, {page}) => element("div", element("code", link), " ", element("small", page)));
 
 // A section needs only one word. Words such as "how" and "the" count only in a query without others.
 const significant = words.filter(word => lunr.stopWordFilter(new lunr.Token(word)));
 const terms = (significant.length ? significant : words).flatMap(termsOf);
-const foundSections = search(sections, {title: 3, page: 0.5, text: 1}, terms, []);
+const foundSections = findSections(terms);
 show("sections", foundSections, MAX_SECTIONS,
      (link, {page, text}) => element("article", element("h3", link), element("small", page), excerpt(text, terms)));
 

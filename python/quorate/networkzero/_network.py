@@ -9,6 +9,7 @@ import struct
 from pathlib import Path
 
 import quorate
+from quorate import _options
 
 from . import core
 
@@ -88,17 +89,12 @@ def options() -> quorate.CoordinatorOptions:
         # Without a default route, the kernel can broadcast only on a named interface, so derive one from `listen`.
         interface = interface or _interface_of(listen.removeprefix("tcp://").rpartition(":")[0])
         beacon = _LOOPBACK_BROADCAST if interface == "lo" else _BROADCAST
+    # Like networkzero, find the other programs on the LAN without any configuration.
+    given = [("listen", listen), ("beacon", beacon), ("beacon_interface", interface), ("trust_network", "true")]
+    given += [("seed", seed) for seed in setting("SEEDS").replace(",", " ").split()]
+    given += [(name, text) for name in ("key", "authorized_keys", "token_file") if (text := setting(name.upper()))]
     return quorate.CoordinatorOptions(
-        listen=listen,
-        seeds=setting("SEEDS").replace(",", " ").split(),
-        beacon="" if beacon == "off" else beacon,
-        beacon_interface=interface,
-        security=quorate.Security(
-            secret_key=setting("KEY") and quorate.load_secret_key(setting("KEY")),
-            authorized_keys=setting("AUTHORIZED_KEYS"),
-            token=setting("TOKEN_FILE") and quorate.load_token(setting("TOKEN_FILE")),
-            trust_network=True,  # like networkzero, find the other programs on the LAN without any configuration
-        ),
+        **_options.keywords(given),
         link_bytes=2 * LONGEST_MESSAGE,
         mailbox_events=1_000_000,
         mailbox_bytes=2 * LONGEST_MESSAGE,  # the default could not hold the pieces of one long message

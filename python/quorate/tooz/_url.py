@@ -7,11 +7,12 @@ import urllib.parse
 from collections.abc import Mapping, Sequence
 
 import quorate
+from quorate import _options
 
-TIMES = ("heartbeat_ms", "election_min_ms", "election_max_ms", "peer_timeout_ms")
-OPTIONS = ("size", "timeout", "role", "listen", "advertise", "seed", "beacon", "beacon_interface", "beacon_hops",
-           "data_dir", "key", "authorized_keys", "token_file", "trust_network", "profile", "also_advertise", "dscp",
-           *TIMES)
+# The driver needs a coordinated group that decides by majority. It uses neither the lease nor ordered messages.
+_UNSUITABLE = ("kind", "pair", "tie-breaker", "replay-from")
+_MEMBER_OPTIONS = {name.replace("-", "_"): row for name, row in _options.OPTIONS.items() if name not in _UNSUITABLE}
+OPTIONS = ("timeout", *_MEMBER_OPTIONS)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -61,27 +62,6 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
     def text(name: str, default: object = "") -> str:
         return str(given[name][-1] if name in given else default)
 
-    def count(name: str) -> int:
-        if not text(name, 1).isdecimal() or len(text(name)) > 9:
-            raise ValueError(f"invalid {name} `{text(name)}`: expected a non-negative integer of at most 9 digits")
-        return int(text(name, 1))
-
-    def endpoints(name: str) -> list[str]:
-        return [str(endpoint) for each in given.get(name, ())
-                for endpoint in (each if isinstance(each, (list, tuple)) else str(each).split(","))]
-
-    dscp = count("dscp") if "dscp" in given else 0
-    if dscp > 63:
-        raise ValueError(f"invalid dscp `{dscp}`: expected 0 to 63")
-    timing = quorate.find_timing(text("profile", "lan"))
-    if timing is None:
-        raise ValueError(f"invalid profile `{text('profile')}`: expected rt, lan, wan or riaps")
-    timing = dataclasses.replace(timing, **{name[:-3]: count(name) / 1000 for name in TIMES if name in given})
-    trust_network = {"1": True, "true": True, "0": False, "false": False}.get(text("trust_network", 0).lower())
-    if trust_network is None:
-        raise ValueError(f"invalid trust_network `{text('trust_network')}`: expected true or false")
-    if count("size") == 0:
-        raise ValueError("invalid size `0`: expected 1 to 1000")
     if text("role", "member") not in ("member", "observer"):
         raise ValueError(f"invalid role `{text('role')}`: expected member or observer")
     try:
@@ -91,29 +71,18 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
     if not timeout > 0:
         raise ValueError(f"invalid timeout `{text('timeout')}`: expected a positive number of seconds")
 
-    spec = quorate.GroupSpec(size=count("size"), timing=timing, durable="data_dir" in given)
-    if spec.size > 7:
+    # Compact the log early: the default kept_entries costs over 100 MB per process, and tooz's snapshots are small.
+    texts = [("size", "1"), ("kept_entries", "50000")]
+    for name in given.keys() & _MEMBER_OPTIONS.keys():
+        if _MEMBER_OPTIONS[name].is_list:
+            texts += [(name, str(item)) for each in given[name]
+                      for item in (each if isinstance(each, (list, tuple)) else str(each).split(","))]
+        else:
+            texts.append((name, text(name)))
+    spec, options = _options.parse(texts)
+    if spec.size > 7 and "refound_after_ms" not in given:
         # The spec must match that of earlier releases and of stored data, which disables refounding above 7 members.
         spec = dataclasses.replace(spec, refound_after=None)
-    defaults = quorate.MemberOptions()
-    options = quorate.MemberOptions(
-        role=quorate.Role(text("role", "member")),
-        listen=text("listen", defaults.listen),
-        advertise=text("advertise"),
-        also_advertise=endpoints("also_advertise"),
-        dscp=dscp,
-        seeds=endpoints("seed"),
-        beacon="" if text("beacon") == "off" else text("beacon", defaults.beacon),
-        beacon_interface=text("beacon_interface"),
-        beacon_hops=count("beacon_hops"),
-        data_dir=text("data_dir"),
-        # Compact the log early: the default kept_entries costs over 100 MB per process, and tooz's snapshots are small.
-        kept_entries=50_000,
-        security=quorate.Security(
-            secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
-            authorized_keys=text("authorized_keys"),
-            token=quorate.load_token(text("token_file")) if "token_file" in given else "",
-            trust_network=trust_network))
     type_, dot, instance = url.netloc.partition(".")
     settings = Settings(*((type_, instance) if dot else ("tooz", type_)), spec, options, timeout)
     for problem in (quorate.find_problem(spec), quorate.find_problem(options)):

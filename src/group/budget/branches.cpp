@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "support/hex.h"
+
 namespace quorate::group::budget {
 
 std::string encode_branches(std::span<const Branch> branches) {
@@ -15,8 +17,7 @@ std::string encode_branches(std::span<const Branch> branches) {
             if (byte > ' ' && byte < 0x7f && each != '%' && each != ':' && each != '/') {
                 text += each;
             } else {
-                constexpr std::string_view digits = "0123456789abcdef";
-                text += {'%', digits[byte >> 4], digits[byte & 0xf]};
+                support::append_hex(text += '%', byte, 2);
             }
         }
         text += ":" + std::to_string(branch.total) + ":" + std::to_string(branch.holders);

@@ -23,6 +23,11 @@ void assign_printable(std::string& to, std::string_view text) {
     }
 }
 
+bool is_holders_lock(std::string_view path) {
+    const std::string_view name = registry::name_in(path);
+    return name.starts_with(holder_prefix) || name.starts_with(notice_prefix);
+}
+
 void find_notices(const registry::Node& node, base::RecyclingVector<Notice>& notices) {
     for (const registry::ChildEntry& child : node.children) {
         if (child.node->lifetime == registry::Lifetime::lock &&
@@ -85,9 +90,7 @@ void BudgetFinder::note(std::string_view path, const registry::Node* node) {
 }
 
 void BudgetFinder::note_lock(std::string_view path) {
-    const std::string_view name = registry::name_in(path);
-    if (name.starts_with(holder_prefix) || name.starts_with(notice_prefix))
-        paths_.emplace(registry::parent_of(path));
+    if (is_holders_lock(path)) paths_.emplace(registry::parent_of(path));
 }
 
 void BudgetFinder::describe(const registry::Tree& tree, std::vector<BudgetStatus>& budgets) {
@@ -121,6 +124,22 @@ void BudgetFinder::describe(const registry::Tree& tree, std::vector<BudgetStatus
 
 void describe_budgets(const registry::Registry& registry, std::vector<BudgetStatus>& budgets) {
     BudgetFinder().update(registry, budgets);
+}
+
+std::string quote_budgets_of(const registry::Registry& registry, std::uint64_t session) {
+    constexpr std::size_t max_value_bytes = 1024;  // of a property
+    const auto own = registry.locks().find(session);
+    if (own == registry.locks().end()) return {};
+    std::string text;
+    for (const std::string& lock : own->second) {
+        std::string path;
+        assign_printable(path, registry::parent_of(lock));
+        path = '"' + path + '"';
+        if (is_holders_lock(lock) && text.find(path) == std::string::npos &&
+            text.size() + 2 + path.size() <= max_value_bytes)
+            text += (text.empty() ? "" : ", ") + path;
+    }
+    return text;
 }
 
 }  // namespace quorate::group::budget

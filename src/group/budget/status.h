@@ -34,5 +34,7 @@ private:
 
 /// Lists the budgets that have a holder, sorted by path. Reads the paths of all lock nodes.
 void describe_budgets(const registry::Registry& registry, std::vector<BudgetStatus>& budgets);
+/// Returns the value of support::silent_property for the holders of `session`, or an empty string.
+std::string quote_budgets_of(const registry::Registry& registry, std::uint64_t session);
 
 }  // namespace quorate::group::budget

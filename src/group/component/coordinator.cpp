@@ -12,6 +12,7 @@
 #include "group/thread/group_thread.h"
 #include "io/machine_refusals.h"
 #include "quorate/safety.h"
+#include "support/option_table.h"
 
 namespace quorate {
 
@@ -83,7 +84,7 @@ Result<group::SettledSize> check_deployment(const GroupSpec& spec, const MemberO
     }
     if (settled && member.peers < 2 * std::size_t{settled->size}) {
         return Error{ErrorCode::bad_argument,
-                     "the option peers (" + std::to_string(member.peers) +
+                     "MemberOptions::peers (" + std::to_string(member.peers) +
                          ") must be at least twice the group's size (" +
                          std::to_string(settled->size) +
                          "), to track both the members and their replacements"};
@@ -94,46 +95,12 @@ Result<group::SettledSize> check_deployment(const GroupSpec& spec, const MemberO
 }  // namespace
 
 MemberOptions CoordinatorOptions::member() const {
-    return {.role = role,
-            .listen = listen,
-            .advertise = advertise,
-            .seeds = seeds,
-            .beacon = beacon,
-            .beacon_interface = beacon_interface,
-            .beacon_hops = beacon_hops,
-            .trust_refusals = trust_refusals,
-            .priority = priority,
-            .clock = clock,
-            .clock_error = clock_error,
-            .timed_messages = timed_messages,
-            .clock_drift = clock_drift,
-            .mailbox_commands = mailbox_commands,
-            .mailbox_events = mailbox_events,
-            .message_bytes = message_bytes,
-            .link_messages = link_messages,
-            .link_bytes = link_bytes,
-            .uncommitted_bytes = uncommitted_bytes,
-            .kept_entries = kept_entries,
-            .kept_bytes = kept_bytes,
-            .open_polls = open_polls,
-            .peers = peers,
-            .security = security,
-            .log = log,
-            .real_time = real_time,
-            .autoreply = autoreply,
-            .component_timeout = component_timeout,
-            .keeps_lease = keeps_lease,
-            .drop_stale_leader_messages = drop_stale_leader_messages,
-            .keep_state_on_reset = keep_state_on_reset,
-            .also_advertise = also_advertise,
-            .dscp = dscp,
-            .join_only = join_only,
-            .auto_repair = auto_repair,
-            .mailbox_bytes = mailbox_bytes,
-            .registry_needs_key = registry_needs_key,
-            .tie_breaker = tie_breaker,
-            .application = application,
-            .leave_timeout = leave_timeout};
+    MemberOptions options{.security = security, .log = log, .real_time = real_time};
+    for (const support::Option& option : support::option_table) {
+        if (option.field.inherit != nullptr) option.field.inherit(*this, options);
+    }
+    options.data_dir.clear();
+    return options;
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

@@ -1,5 +1,5 @@
 // Checks what a member on a network must state: its trust and its group's size. Neither has a safe
-// default beyond the loopback (docs/decisions/049-closed-unless-opened.md). Any thread may call
+// default beyond the loopback (docs/decisions/security.md). Any thread may call
 // these functions. They read the environment, and may block to resolve `listen` or to read the data
 // directory.
 #pragma once

@@ -165,7 +165,10 @@ GroupStatus Group::status() const {
 GroupMetrics Group::metrics() const {
     // This call does not count as activity of the component, because a MetricsServer makes it on
     // its own thread.
-    return impl_->in_child() ? GroupMetrics{} : impl_->metrics();
+    if (impl_->in_child()) return {};
+    GroupMetrics metrics = impl_->metrics();
+    metrics.status = impl_->status();
+    return metrics;
 }
 std::vector<ElectionRecord> Group::elections() const {
     return impl().elections();

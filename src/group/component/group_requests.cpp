@@ -258,28 +258,28 @@ MemberId Group::Impl::last_direct_from() const {
 
 // ---- messages ----
 
-Request Group::send(Payload data, Completion done) {
-    return impl().issue(io::SendToGroup{0, std::move(data)}, std::move(done));
+Request Group::send(ByteArgument data, Completion done) {
+    return impl().issue(io::SendToGroup{0, data.take()}, std::move(done));
 }
-Request Group::send_ordered(Payload data, Completion done) {
-    return impl().issue(io::SendOrdered{0, std::move(data)}, std::move(done));
+Request Group::send_ordered(ByteArgument data, Completion done) {
+    return impl().issue(io::SendOrdered{0, data.take()}, std::move(done));
 }
-Request Group::send_ordered_as_leader(Payload data, Completion done) {
-    return impl().issue(io::SendOrdered{0, std::move(data), true}, std::move(done));
+Request Group::send_ordered_as_leader(ByteArgument data, Completion done) {
+    return impl().issue(io::SendOrdered{0, data.take(), true}, std::move(done));
 }
-Request Group::send_to_leader(Payload data, Completion done) {
-    return impl().issue(io::SendToLeader{0, std::move(data)}, std::move(done));
+Request Group::send_to_leader(ByteArgument data, Completion done) {
+    return impl().issue(io::SendToLeader{0, data.take()}, std::move(done));
 }
 
-Request Group::send_to_member(MemberId to, Payload data, Completion done) {
+Request Group::send_to_member(MemberId to, ByteArgument data, Completion done) {
     if (!to) {
         return Error{ErrorCode::unknown_member,
                      "cannot send to a null member id: pass an id from members(), or use reply()"};
     }
-    return impl().issue(io::SendToMember{0, to, std::move(data)}, std::move(done));
+    return impl().issue(io::SendToMember{0, to, data.take()}, std::move(done));
 }
 
-Request Group::reply(Payload data, Completion done) {
+Request Group::reply(ByteArgument data, Completion done) {
     const MemberId to = impl().last_direct_from();
     if (!to) {
         return Error{ErrorCode::unknown_member,
@@ -288,27 +288,27 @@ Request Group::reply(Payload data, Completion done) {
     return send_to_member(to, std::move(data), std::move(done));
 }
 
-Request Group::ask(MemberId member, Payload question, Duration timeout, Completion done) {
+Request Group::ask(MemberId member, ByteArgument question, Duration timeout, Completion done) {
     if (timeout < shortest_wait || timeout > longest_wait) {
         return Error{ErrorCode::bad_argument, "invalid question timeout " +
                                                   base::in_milliseconds(timeout) +
                                                   " ms: expected 1 ms to 24 h"};
     }
     if (!member) return no_member();
-    return impl().issue(io::Ask{0, member, std::move(question), timeout}, std::move(done));
+    return impl().issue(io::Ask{0, member, question.take(), timeout}, std::move(done));
 }
 
-Request Group::answer(QuestionId question, Payload data, Completion done) {
+Request Group::answer(QuestionId question, ByteArgument data, Completion done) {
     if (!question) {
         return Error{ErrorCode::too_late,
                      "the question id is empty, or the question was already answered"};
     }
-    return impl().issue(io::Answer{0, question, std::move(data)}, std::move(done));
+    return impl().issue(io::Answer{0, question, data.take()}, std::move(done));
 }
 
-Request Group::publish(std::string_view topic, Payload data, Completion done) {
+Request Group::publish(std::string_view topic, ByteArgument data, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
-    return impl().issue(io::Publish{0, {}, std::move(data)}, std::move(done), topic);
+    return impl().issue(io::Publish{0, {}, data.take()}, std::move(done), topic);
 }
 Request Group::subscribe(std::string_view topic, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
@@ -337,16 +337,16 @@ Request Group::set_property(std::string name, std::string value, Completion done
 
 // ---- votes and actions ----
 
-Request Group::request_vote(std::string_view topic, VoteOptions options, Completion done,
+Request Group::request_vote(ByteArgument topic, VoteOptions options, Completion done,
                             VoteCallback on_result) {
-    if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
+    if (auto problem = find_problem_in_vote(topic.view(), options.timeout)) return *problem;
     if (auto problem = sort_and_check(options.voters)) return *problem;
     io::StartPoll poll{.topic = {},
                        .kind = options.kind,
                        .timeout = options.timeout,
                        .min_yes = options.min_yes,
                        .voters = std::move(options.voters)};
-    return impl().issue(std::move(poll), std::move(done), topic, std::move(on_result));
+    return impl().issue(std::move(poll), std::move(done), topic.view(), std::move(on_result));
 }
 
 Request Group::send_vote(PollId poll, bool yes, Completion done) {
@@ -354,23 +354,24 @@ Request Group::send_vote(PollId poll, bool yes, Completion done) {
     return impl().issue(io::SendVote{0, poll, yes}, std::move(done));
 }
 
-Request Group::request_action(std::string_view topic, Duration at, ActionOptions options,
+Request Group::request_action(ByteArgument topic, Duration at, ActionOptions options,
                               Completion done, VoteCallback on_result) {
     const group::ActionTime clock = impl_->action_clock();
-    if (auto problem = find_problem_in_action(topic, at, options, clock.read())) return *problem;
+    if (auto problem = find_problem_in_action(topic.view(), at, options, clock.read()))
+        return *problem;
     return impl().issue(action_of(at, std::move(options), clock.last_reading()), std::move(done),
-                        topic, std::move(on_result));
+                        topic.view(), std::move(on_result));
 }
 
-Request Group::request_action_in(std::string_view topic, Duration delay, ActionOptions options,
+Request Group::request_action_in(ByteArgument topic, Duration delay, ActionOptions options,
                                  Completion done, VoteCallback on_result) {
     const base::GroupTimeReading now = impl_->action_clock().reading();
     // The clamp prevents an overflow. find_problem_in_action() rejects both limits.
     const Duration at = now.time + std::clamp(delay, Duration::zero(), base::never);
-    if (auto problem = find_problem_in_action(topic, at, options, now.time)) return *problem;
+    if (auto problem = find_problem_in_action(topic.view(), at, options, now.time)) return *problem;
     io::RequestAction action = action_of(at, std::move(options), now);
     action.is_relative = true;
-    return impl().issue(std::move(action), std::move(done), topic, std::move(on_result));
+    return impl().issue(std::move(action), std::move(done), topic.view(), std::move(on_result));
 }
 
 Request Group::cancel_action(PollId poll, Completion done) {

@@ -9,6 +9,7 @@
 #include "group/component/registry_impl.h"
 #include "io/mailbox.h"
 #include "registry/path.h"
+#include "support/transient_errors.h"
 
 namespace quorate::group {
 
@@ -17,16 +18,10 @@ namespace {
 /// The delay before a request is retried after a transient error.
 constexpr base::Nanos retry_pause = std::chrono::milliseconds(50);
 
-/// Returns true if the error is transient, so that the same request may succeed later.
-bool is_transient(ErrorCode code) {
-    return code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
-           code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
-}
-
 /// Returns true if a later request may succeed without the user's intervention, for example in this
 /// member's next session.
 bool is_recoverable(ErrorCode code) {
-    return is_transient(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
+    return support::is_transient(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
            code == ErrorCode::lost || code == ErrorCode::session_lost ||
            code == ErrorCode::node_exists || code == ErrorCode::rolled_back;
 }
@@ -291,7 +286,7 @@ bool PersistentNode::is_open(const RequestDone& done) {
     const bool unknown = done.error && (done.error->code == ErrorCode::unknown_outcome ||
                                         done.error->code == ErrorCode::no_leader);
     if (unknown && open_ == 0) open_ = done.request;
-    if (open_ != 0 && done.error && is_transient(done.error->code)) {
+    if (open_ != 0 && done.error && support::is_transient(done.error->code)) {
         try_later();
         return true;
     }

@@ -132,16 +132,18 @@ Replicated::Replicated(Replicated&&) noexcept = default;
 Replicated& Replicated::operator=(Replicated&&) noexcept = default;
 Replicated::~Replicated() = default;
 
-Request Replicated::submit(std::string_view command, Completion done) {
+Request Replicated::submit(ByteArgument command, Completion done) {
     if (!impl_) return moved_replicated();
-    return impl_->request(
-        [&](Group::Impl& group) { return impl_->submit(group, command, false, std::move(done)); });
+    return impl_->request([&](Group::Impl& group) {
+        return impl_->submit(group, command.view(), false, std::move(done));
+    });
 }
 
-Request Replicated::submit_as_leader(std::string_view command, Completion done) {
+Request Replicated::submit_as_leader(ByteArgument command, Completion done) {
     if (!impl_) return moved_replicated();
-    return impl_->request(
-        [&](Group::Impl& group) { return impl_->submit(group, command, true, std::move(done)); });
+    return impl_->request([&](Group::Impl& group) {
+        return impl_->submit(group, command.view(), true, std::move(done));
+    });
 }
 
 Request Replicated::submit_once(std::string source, std::uint64_t sequence, std::string command,

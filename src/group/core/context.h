@@ -18,7 +18,10 @@
 #include "group/core/lifecycle.h"
 #include "group/core/measurements.h"
 #include "group/core/options.h"
+#include "group/core/request_ledger.h"
+#include "group/core/timers.h"
 #include "io/clock.h"
+#include "io/log_store.h"
 
 namespace quorate::group {
 
@@ -43,10 +46,17 @@ struct Context {
     LoopOptions options;
     io::Clock& clock;
     EventOutbox outbox;
+    RequestLedger requests{outbox};
     DropCounters drops;
     Measurements measurements;
     AuditLog audit{*this};
     base::Random random;
+    /// The data directory of a durable member, and the numbers of its last write and of the last
+    /// completed one.
+    io::LogStore* store = nullptr;
+    std::uint64_t last_write = 0;
+    std::uint64_t last_written = 0;
+
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
     std::uint64_t run = 0;
@@ -117,8 +127,11 @@ struct Context {
     }
 
     // ---- work that a part schedules for the loop ----
-    /// Makes StatusPublisher publish the status to the component at the end of this loop iteration.
-    void status_changed() { status_is_new_ = true; }
+    /// Reports a change that any subsystem may depend on, such as one of the roster or the quorum.
+    /// All of them run, and the status is published at the end of this loop iteration.
+    void status_changed() { status_is_new_ = has_news_ = true; }
+    bool has_news() const { return has_news_; }
+    bool take_news() { return std::exchange(has_news_, false); }
     bool status_is_new() const { return status_is_new_; }
     void status_shown() { status_is_new_ = false; }
     /// Republishes the status. If this member is the leader, also makes Admission check at once
@@ -131,8 +144,16 @@ struct Context {
     bool seat_check_due() const { return seat_check_due_; }
     void clear_seat_check() { seat_check_due_ = false; }
     CopyBudget copy_budget{options.copied_a_turn};  ///< Reset at the start of each loop iteration.
-    Nanos housekeeping_at{};
-    void wake_at(Nanos moment) { housekeeping_at = std::min(housekeeping_at, moment); }
+    TimerTable timers;
+    /// Arms `timer` for a time that is `left` away on Moment::raw or Moment::elapsed. A time daemon
+    /// may slow the timers' clock by a tenth, so the deferrable timer `watch` covers an earlier
+    /// arrival.
+    void arm_unslewed(Timer timer, Timer watch, Nanos left) {
+        timers.arm(timer, now() + left);
+        timers.arm(watch, now() + left - left / 8);
+    }
+    /// Brings the next heartbeat forward to `moment`, and with it a run of every subsystem.
+    void wake_at(Nanos moment) { timers.arm(Timer::heartbeat, moment); }
 
     Nanos now() const { return time.monotonic; }
     const Timing& timing() const { return options.spec.timing; }
@@ -153,10 +174,10 @@ struct Context {
         return std::chrono::duration_cast<std::chrono::milliseconds>(clock.realtime()).count();
     }
 
-    // ---- completion of the component's requests; each request completes exactly once ----
-    void done(RequestId request) { outbox.post(RequestDone{request, {}, 0, {}}); }
+    // ---- completion of the component's requests ----
+    void done(RequestId request) { requests.complete(RequestDone{request, {}, 0, {}}); }
     void failed(RequestId request, Error error) {
-        outbox.post(RequestDone{request, std::move(error), 0, {}});
+        requests.complete(RequestDone{request, std::move(error), 0, {}});
     }
     void failed(RequestId request, ErrorCode code, std::string message) {
         failed(request, Error{code, std::move(message)});
@@ -188,6 +209,7 @@ struct Context {
 
 private:
     bool status_is_new_ = true;
+    bool has_news_ = true;
     bool seat_check_due_ = false;
     mutable std::int64_t stamp_ = 0;
     mutable Nanos stamped_at_ = base::long_ago;

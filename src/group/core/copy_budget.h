@@ -1,8 +1,6 @@
 // Limits how many bytes of requests one loop iteration copies, so that heartbeats and network reads
 // are not delayed. Code that copies charges the budget. Code that drains a queue of requests stops
 // when the budget is spent, and the loop then starts the next iteration at once.
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>

@@ -2,8 +2,7 @@
 //
 //   sender.send_to(leader, wire::Sync{round});
 //
-// Sending never blocks. It returns false if the link is full or the endpoint is unknown. Owned by a
-// single GroupLoop.
+// Sending never blocks. It returns false if the link is full or the endpoint is unknown.
 #pragma once
 
 #include <optional>
@@ -102,6 +101,8 @@ public:
     /// Closes the link to a departed member's endpoint, unless a roster member now uses it.
     void close_unless_reused(const std::string& endpoint);
 
+    std::uint64_t frames_sent() const { return frames_sent_; }
+
 private:
     bool note(bool taken);
 
@@ -109,6 +110,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     io::Transport& transport_;
+    std::uint64_t frames_sent_ = 0;
     base::RecyclingMap<MemberId, std::uint64_t> bulk_bytes_;  ///< Estimates of queued bulk data.
 };
 

@@ -119,6 +119,10 @@ struct GroupState {
     std::size_t count_unapplied_polls() const;
 };
 
+/// Makes one attempt to get a command into the log. The command may be rejected or lost without
+/// notice, so the caller repeats it until it takes effect.
+using Propose = std::function<void(const consensus::Command&)>;
+
 /// The callback by which Founding and Joining make the loop enter an incarnation. `snapshot` and
 /// `machine` are the same initial state, as a Raft snapshot and as a state machine. The new replica
 /// grants no vote and no lease before `withhold_until` (Moment::raw).

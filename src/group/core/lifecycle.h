@@ -16,7 +16,7 @@ enum class Phase : std::uint8_t {
     catching_up,  ///< Is in an incarnation whose roster does not list it yet.
     joined,       ///< Is in the roster, and has posted Joined.
     evicted,      ///< Is in an incarnation whose roster has dropped it.
-    leaving,      ///< Takes the steps of a stop (loop/leaving.h), and is still in the roster.
+    leaving,      ///< Takes the steps of a stop (membership/leaving.h), and is still in the roster.
     detaching,    ///< Takes those steps, and is not in the roster.
     left,         ///< Has stopped after the component requested it.
     failed,       ///< Has stopped by itself, after a refusal or a disk fault.
@@ -46,6 +46,9 @@ public:
     bool is_leaving() const {
         return phase_ == Phase::leaving || phase_ == Phase::detaching || phase_ == Phase::left;
     }
+    /// Returns whether a leaving member only stops, and keeps its roster entry and its seat.
+    bool stays_member() const { return stays_member_; }
+    void keep_membership() { stays_member_ = true; }
     bool has_stopped() const { return phase_ == Phase::left || phase_ == Phase::failed; }
 
     bool was_joined() const { return has_been(Phase::joined) || has_been(Phase::leaving); }
@@ -76,6 +79,7 @@ private:
     Phase phase_ = Phase::created;
     std::uint32_t visited_ = 0;  ///< One bit for each phase that apply() has entered.
     bool was_led_ = false;
+    bool stays_member_ = false;
     bool only_joins_ = false;
     bool is_admitted_ = false;
     bool was_admitted_ = false;

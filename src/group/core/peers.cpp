@@ -166,6 +166,7 @@ HelloTarget& Peers::add_target(const std::string& endpoint, Nanos now, bool seed
     HelloTarget& target = add_hint(endpoint, now);
     target.seed |= seed;
     if (std::exchange(target.hinted, false)) target.next_at = now;
+    timers_.arm(Timer::hellos, target.due_at());
     return target;
 }
 
@@ -188,18 +189,22 @@ HelloTarget& Peers::add_hint(const std::string& endpoint, Nanos now) {
 
 void Peers::request_reply(const std::string& endpoint, Nanos now, Nanos since) {
     const HelloTarget* known = find_target(endpoint);
-    if (!endpoint.empty() && (known == nullptr || known->sent_at < since))
-        add_target(endpoint, now).required_at = now;
+    if (endpoint.empty() || (known != nullptr && known->sent_at >= since)) return;
+    add_target(endpoint, now).required_at = now;
+    timers_.arm(Timer::hellos, now);
 }
 
 void Peers::request_within(const std::string& endpoint, Nanos interval) {
-    if (HelloTarget* target = find_target(endpoint))
-        target->required_at = std::min(target->required_at, target->sent_at + interval);
+    HelloTarget* target = find_target(endpoint);
+    if (target == nullptr) return;
+    target->required_at = std::min(target->required_at, target->sent_at + interval);
+    timers_.arm(Timer::hellos, target->due_at());
 }
 
 void Peers::rediscover(Nanos now) {
     for (const auto& [id, peer] : peers_) add_target(peer.address.endpoint, now);
     for (auto& [endpoint, target] : targets_) target.next_at = now;
+    timers_.arm(Timer::hellos, now);
 }
 
 void Peers::vacate(const std::string& endpoint, MemberId owner) {

@@ -7,7 +7,6 @@
 //
 // A peer's description of itself may be forged or stale. Only a reply that echoes this member's
 // nonce sets `answered_at`. Both tables are bounded and evict their least useful entries first.
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +17,7 @@
 
 #include "base/recycling.h"
 #include "base/time.h"
+#include "group/core/timers.h"
 #include "io/transport.h"
 #include "wire/frame.h"
 
@@ -26,7 +26,7 @@ namespace quorate::group {
 using base::Nanos;
 
 /// Where a peer listens, and whether it was declared dead there (docs/internals/members.md,
-/// Addresses).
+/// Moving).
 struct Address {
     /// The version of an endpoint that was recorded before the peer or this member restarted. The
     /// peer's absence from such an endpoint is no evidence of death.
@@ -89,7 +89,7 @@ struct Peer {
     /// The newest protocol level that the peer supports, from its last Hello or HelloReply. 0 if it
     /// has sent none since it started.
     std::uint16_t newest_level = 0;
-    /// The start of an older process that has used this id (loop/older_peers.h).
+    /// The start of an older process that has used this id (membership/older_peers.h).
     std::optional<base::Start> older_start;
     bool tie_breaker = false;         ///< From the peer's last Hello or HelloReply.
     io::ConnectionId connection = 0;  ///< The connection of the peer's last frame.
@@ -128,6 +128,7 @@ struct HelloTarget {
     /// that has this endpoint according to a Hello or a contact list, or else an empty id.
     MemberId owner;
 
+    Nanos due_at() const { return hinted ? base::never : std::min(next_at, required_at); }
     /// Returns when the Hello with this nonce was sent, or long_ago if it is not in `hellos`.
     Nanos asked_at(std::uint64_t nonce) const {
         for (const Sent& hello : hellos) {
@@ -140,7 +141,8 @@ struct HelloTarget {
 class Peers {
 public:
     /// Creates tables that hold at most `most` peers and `most` endpoints.
-    explicit Peers(std::size_t most) : most_(most) {}
+    /// A new need for a Hello arms Timer::hellos.
+    Peers(std::size_t most, TimerTable& timers) : most_(most), timers_(timers) {}
 
     const Peer* find(MemberId id) const;
     const std::map<MemberId, Peer>& all() const { return peers_; }
@@ -268,6 +270,7 @@ private:
     Peer* look_up(MemberId id);
 
     std::size_t most_;
+    TimerTable& timers_;
     std::size_t peer_count_ = 0;
     std::map<MemberId, Peer> peers_;
     std::map<MemberId, base::Start> runs_;

@@ -5,8 +5,6 @@
 //   if (!copy.advance(budget)) return;    // continue in the next iteration
 //   write_header(copy.header());
 //   send(copy.whole());
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>

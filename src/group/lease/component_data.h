@@ -17,8 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 #include "io/mirror_channel.h"
 
 namespace quorate::group {
@@ -27,10 +26,9 @@ namespace quorate::group {
 /// that it has not seen the lease and that another component can take it.
 inline constexpr Nanos lapse_after = std::chrono::seconds(10);
 
-class ComponentData {
+class ComponentData : Services {
 public:
-    ComponentData(const Context& context, const GroupState& group, io::Mailbox& mailbox)
-        : context_(context), group_(group), mailbox_(mailbox) {}
+    explicit ComponentData(const Services& services) : Services(services) {}
 
     /// Returns whether this member has applied all entries of former leaders in a term for which
     /// take_over() has not been called.
@@ -79,10 +77,6 @@ private:
     bool is_behind(const io::LocalReplica& replica, const Position& position) const;
     /// Records data that is not current. `problem` is empty unless it has a fault.
     void note(bool is_ready, const char* kind, const std::string& name, const std::string& problem);
-
-    const Context& context_;
-    const GroupState& group_;
-    io::Mailbox& mailbox_;
 
     Term taken_over_;
     /// The end of the former leaders' writes. It is cleared once the component has reached it, so

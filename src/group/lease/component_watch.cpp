@@ -15,8 +15,12 @@ constexpr Nanos longest_life_sample = std::chrono::seconds(1);
 constexpr Nanos probe_after = lapse_after / 4;
 }  // namespace
 
+Nanos ComponentWatch::next_sample_at() const {
+    return sampled_at_ + life_sample_interval;
+}
+
 void ComponentWatch::on_turn() {
-    if (context_.now() < sampled_at_ + life_sample_interval) return;
+    if (context_.now() < next_sample_at()) return;
     const Nanos step = sampled_at_ == base::long_ago
                            ? Nanos{}
                            : std::min(context_.now() - sampled_at_, longest_life_sample);

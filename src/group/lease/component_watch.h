@@ -17,8 +17,9 @@ public:
     ComponentWatch(const Context& context, io::Mailbox& mailbox, ComponentData& data)
         : context_(context), mailbox_(mailbox), data_(data) {}
 
-    /// Samples the component's progress. Call it in every loop iteration.
+    /// Samples the component's progress.
     void on_turn();
+    Nanos next_sample_at() const;
     /// Returns when the stated component_timeout expires if the component does not dispatch, or
     /// never if no timeout above 0 is stated.
     Nanos timeout_at() const;

@@ -5,6 +5,10 @@
 
 namespace quorate::group {
 
+namespace {
+constexpr char program_is_inactive[] = "the program has not been activated";
+}  // namespace
+
 void Leadership::follow_program(const ProgramRules& rules) {
     program_ = rules;
     update_raft();
@@ -17,8 +21,8 @@ void Leadership::on_turn() {
     declines_ = has_timed_out_ || data_.declines() || context_.now() < resigned_until_ ||
                 context_.options.member.tie_breaker;
     report_lease();  // The lease may have expired.
-    std::atomic<bool>& wants_event = mailbox_.lease_signals().wants_lease_event;
-    if (reported_.held && data_.is_current() && wants_event && wants_event.exchange(false))
+    if (is_event_wanted() && data_.is_current() &&
+        mailbox_.lease_signals().wants_lease_event.exchange(false))
         context_.outbox.post(reported_);
     update_raft();
 }
@@ -27,6 +31,7 @@ void Leadership::check_component() {
     component_.on_turn();
     const bool has_timed_out = context_.now() >= component_.timeout_at();
     if (std::exchange(has_timed_out_, has_timed_out) != has_timed_out) {
+        context_.status_changed();
         context_.log_info(has_timed_out ? "declining leadership: the component is unresponsive "
                                           "(component_timeout has expired)"
                                         : "the component is responsive again");
@@ -90,27 +95,49 @@ void Leadership::update_raft() const {
 }
 
 Nanos Leadership::lease_until() const {
-    return program_ && !program_->is_active ? base::long_ago : offered_until();
+    return reason_to_withhold() == nullptr ? group_.raft->lease_until() : base::long_ago;
 }
 
-Nanos Leadership::offered_until() const {
-    const bool has_data = data_.is_current() || (is_held() && data_.awaits_only_new_data());
-    if (!has_data || declines() || yields_) return base::long_ago;
+bool Leadership::is_offered() const {
+    const char* const reason = reason_to_withhold();
+    return reason == nullptr || reason == program_is_inactive;
+}
+
+std::string Leadership::waiting_for() const {
+    if (std::string data = data_.obstacle(); !data.empty()) return data;
+    const char* const reason = reason_to_withhold();
+    if (reason == nullptr || withheld_since_ > now() - context_.timing().election_max) return {};
+    return std::string("for the lease, because ") + reason;
+}
+
+const char* Leadership::reason_to_withhold() const {
+    if (!group_.leads()) return "this member is not the leader";
     const Raft& raft = *group_.raft;
+    const MemberOptions& member = context_.options.member;
+    if (member.tie_breaker) return "this member is a tie-breaker";
+    if (has_timed_out_) return "the component has not dispatched within component_timeout";
+    if (program_ && program_->declines) return "the program is not ready, or is in maintenance";
+    if (declines_) return "the component has resigned, or a replica or mirror has failed";
+    if (yields_) return "the component has been silent or behind, and another one will take over";
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.
-    if (!context_.life.is_joined() || !raft.is_up_to_date()) return base::long_ago;
+    if (!context_.life.is_joined() || !raft.is_up_to_date())
+        return "this member has yet to apply the entries of former leaders";
+    if (!data_.is_current() && !(is_held() && data_.awaits_only_new_data()))
+        return "the component's data is not current";
     // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
     // stop renewing the lease when a transfer is pending or about to begin. With waits_for_resign,
     // a running lease is renewed, which postpones a transfer to a preferred member until resign().
     // An active program postpones that transfer too.
-    const MemberOptions& member = context_.options.member;
     const bool postpones = (member.waits_for_resign && is_kept() && reported_.held) ||
                            (program_ && program_->is_active);
     const bool lets_expire =
         member.keeps_lease && (context_.life.is_leaving() || raft.handing_on() ||
                                (!postpones && raft.preferred(context_.time)));
-    return lets_expire ? base::long_ago : raft.lease_until();
+    if (lets_expire) return "keeps_lease lets the lease expire before a transfer of leadership";
+    if (raft.lease_until() <= context_.time.elapsed)
+        return "a quorum has not confirmed it, or another member's lease may still be running";
+    return program_ && !program_->is_active ? program_is_inactive : nullptr;
 }
 
 MemberId Leadership::successor() const {
@@ -119,10 +146,23 @@ MemberId Leadership::successor() const {
     return group_.raft->preferred(context_.time);
 }
 
-void Leadership::shown(Nanos until) {
-    shown_until_ = until;
-    if (context_.options.member.keeps_lease) kept_until_ = std::max(kept_until_, until);
+Nanos Leadership::shorten() {
+    const Nanos until = lease_until();
+    withheld_since_ =
+        group_.leads() && until == base::long_ago ? std::min(withheld_since_, now()) : base::never;
+    const FencingToken token{group_.epoch(), group_.term()};
+    withdraw(std::exchange(token_, token) == token ? until : base::long_ago);
+    return until;
+}
+
+void Leadership::show(Nanos until) {
+    mailbox_.publish_lease(shown_until_ = until);
+    if (context_.options.member.keeps_lease && until > kept_until_) {
+        kept_until_ = until;
+        update_raft();  // Raft must transfer no leadership before that time.
+    }
     report_lease();
+    arm_lease_end();
 }
 
 void Leadership::report_lease() {
@@ -133,15 +173,22 @@ void Leadership::report_lease() {
     context_.outbox.post(reported_);
 }
 
-/// Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
-Nanos Leadership::next_deadline() const {
-    if (!group_.leads()) return base::never;
-    Nanos next = has_timed_out_ ? base::never : component_.timeout_at();
-    if (reported_.held || is_kept()) {
-        const Nanos end = reported_.held ? shown_until_ : kept_until_;
-        next = std::min(next, context_.now() + (end - context_.time.elapsed));
-    }
-    return next;
+void Leadership::arm_timers() const {
+    TimerTable& timers = context_.timers;
+    const bool is_unsettled = has_timed_out_ ||
+                              (declines_ && !context_.options.member.tie_breaker) || yields_ ||
+                              component_.is_silent() || (group_.leads() && !data_.is_current());
+    timers.arm(Timer::component, is_unsettled ? now() : component_.next_sample_at());
+    // Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
+    if (!has_timed_out_)
+        timers.arm(group_.leads() ? Timer::lease_end : Timer::component, component_.timeout_at());
+    arm_lease_end();
+}
+
+void Leadership::arm_lease_end() const {
+    if (!group_.leads() || (!reported_.held && !is_kept())) return;
+    const Nanos end = reported_.held ? shown_until_ : kept_until_;
+    context_.arm_unslewed(Timer::lease_end, Timer::component, end - context_.time.elapsed);
 }
 
 }  // namespace quorate::group

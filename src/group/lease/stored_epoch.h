@@ -2,15 +2,13 @@
 // that epoch even if all members have restarted with their clocks behind.
 //
 // Nothing waits for the write, so a faulty disk never delays a lease. One founder's file suffices.
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
@@ -18,10 +16,9 @@ inline std::string epoch_file_name(const std::string& group) {
     return "epoch-" + group;
 }
 
-class StoredEpoch {
+class StoredEpoch : Services {
 public:
-    StoredEpoch(const Context& context, const GroupState& group)
-        : context_(context), group_(group) {}
+    explicit StoredEpoch(const Services& services) : Services(services) {}
 
     /// Returns the highest epoch in the state directories, or 0 if there is none. Warns of a
     /// damaged file, and ignores it.
@@ -30,8 +27,6 @@ public:
     void on_turn();
 
 private:
-    const Context& context_;
-    const GroupState& group_;
     std::uint64_t highest_ = 0;
     std::uint64_t stored_ = 0;
     std::optional<std::uint64_t> writing_;

@@ -278,9 +278,7 @@ bool Appender::awaits_announcements(std::uint16_t level) {
     const Nanos now = context_.now();
     if (announcements_due_ + request_timeout < now)
         announcements_due_ = now + std::min(context_.timing().election_max, request_timeout / 2);
-    for (const MemberRecord& member : members)
-        peers_.request_reply(sender_.endpoint_of(member.id), now,
-                             now - context_.timing().heartbeat);
+    for (const MemberRecord& member : members) verify(member.id);
     return now < announcements_due_;
 }
 

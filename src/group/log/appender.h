@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 #include "group/log/attendance_forecast.h"
 #include "group/log/pending_removals.h"
 #include "group/log/round_trips.h"
@@ -35,16 +35,10 @@ Error member_lacks_level(const std::string& name, std::uint16_t level);
 /// Appends commands to the leader's log, whether they come from the leader, its component or a
 /// follower. It timestamps commands, batches the votes of a poll, and rejects commands that exceed
 /// the group's limits.
-class Appender {
+class Appender : Services {
 public:
-    Appender(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-             const ActionClocks& clocks, PollManager& polls)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          clocks_(clocks),
-          polls_(polls) {}
+    Appender(const Services& services, const ActionClocks& clocks, PollManager& polls)
+        : Services(services), clocks_(clocks), polls_(polls) {}
 
     /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
@@ -91,10 +85,6 @@ private:
     void reject(MemberId requester, wire::ProposalReply reply,
                 std::vector<wire::ProposalReply>& own_rejections);
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
     const ActionClocks& clocks_;
     PollManager& polls_;
     RoundTrips round_trips_{context_, group_};

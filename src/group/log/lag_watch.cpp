@@ -60,6 +60,7 @@ void LagWatch::on_turn(Nanos leader_heard_at) {
     update();
     const Nanos now = context_.now();
     leader_heard_at_ = context_.time.elapsed - (now - leader_heard_at);
+    if (lag_) context_.timers.arm(Timer::lag, now);
     // A leader answers only the syncs of its roster.
     if (!lag_ || is_silent() || is_evicted()) return;
     if (lag_->end != 0) {

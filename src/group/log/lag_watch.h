@@ -18,12 +18,16 @@ namespace quorate::group {
 
 class LagWatch {
 public:
-    LagWatch(const Context& context, const GroupState& group, Syncs& syncs)
+    LagWatch(Context& context, const GroupState& group, Syncs& syncs)
         : context_(context), group_(group), syncs_(syncs) {}
 
     /// Begins a lag. Call it if the incarnation was read from the data directory.
-    void begin() { lag_ = Lag{.stale_round = syncs_.round()}; }
-    /// Call in each loop iteration, before Syncs::on_turn(), with QuorumWatch::leader_heard_at().
+    void begin() {
+        lag_ = Lag{.stale_round = syncs_.round()};
+        context_.timers.arm(Timer::lag, context_.now());
+    }
+    /// Call it every heartbeat and on Timer::lag, before Syncs::on_turn(), with
+    /// QuorumWatch::leader_heard_at().
     void on_turn(Nanos leader_heard_at);
 
     /// Returns whether the entry that is being applied may have been committed long ago.
@@ -52,7 +56,7 @@ private:
     bool is_evicted() const;
     bool has_log_to_end() const;
 
-    const Context& context_;
+    Context& context_;
     const GroupState& group_;
     Syncs& syncs_;
     Nanos leader_heard_at_ = context_.time.elapsed;  ///< Moment::elapsed, which counts a suspend

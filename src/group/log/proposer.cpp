@@ -29,21 +29,9 @@ Error original_was_rejected() {
             "request"};
 }
 
-void Proposer::finished() {
-    fail_all("this member left the group before the request's outcome was known");
-    fail_changes(ErrorCode::left,
-                 "this member left the group before the request was sent to a leader");
-}
-
-void Proposer::fail_changes(ErrorCode code, const char* why) {
-    for (const WaitingChange& waiting : std::exchange(changes_, {})) {
-        context_.failed(waiting.change.request, code, why);
-    }
-}
-
 void Proposer::left() {
-    fail_changes(ErrorCode::no_quorum,
-                 "the group was reset before the request was sent to a leader");
+    requests_ = {};
+    changes_.clear();
     inside_ = {};
 }
 
@@ -123,6 +111,7 @@ std::size_t Proposer::send_run(std::span<io::Command> commands) {
     for (io::Command& command : commands.first(count)) {
         auto& message = std::get<io::SendOrdered>(command);
         const RequestId serial = ordered.request = offset + message.request;
+        context_.requests.open(serial, Wait::commit);
         ordered.as_leader = message.as_leader;
         ordered.data = std::move(message.data);
         Payload encoded = context_.copy_budget.charged(encoder.encode(ordered));
@@ -196,6 +185,7 @@ bool Proposer::has_to_wait() const {
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline) {
     deadline = std::min(deadline, context_.now() + request_timeout);
     if (changes_.empty() && !has_to_wait()) return change_registry(change, deadline, false);
+    context_.requests.open(change.request, Wait::leader);
     changes_.push_back({std::move(change), deadline});
 }
 
@@ -225,6 +215,7 @@ void Proposer::go_on_with_changes() {
             const Error why = check_can_commit().value_or(no_leader());
             context_.failed(next.change.request, why.code, why.message);
         } else {
+            context_.requests.open(next.change.request, Wait::commit);
             change_registry(next.change, next.deadline, true);
         }
     }
@@ -324,7 +315,7 @@ void Proposer::report_earlier_attempts(RequestId serial, const Requests::Pending
     const auto addressed = message != nullptr && message->for_machine
                                ? consensus::AddressedCommand::read(message->data.view())
                                : std::nullopt;
-    context_.outbox.post(
+    context_.requests.complete(
         addressed
             ? io::tagged_outcome(request, *index,
                                  Payload(addressed->machine, message->data.owner()), context_.self)
@@ -425,6 +416,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
     if (request.has_copy || request.is_open) return requests_.add(serial, request);
+    if (inside_.source_starts.contains(serial)) context_.timers.arm(Timer::backlog, context_.now());
     const auto command = consensus::decode(request.command);
     const bool change = command && std::holds_alternative<consensus::ChangeRegistry>(*command);
     if (request.component_request != serial || change)
@@ -434,7 +426,7 @@ void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorC
 
 void Proposer::settled(MemberId requester, RequestId request, PollId poll) {
     if (requester != context_.self || !requests_.end(request)) return;
-    context_.outbox.post(RequestDone{request, {}, 0, poll});
+    context_.requests.complete(RequestDone{request, {}, 0, poll});
 }
 
 void Proposer::failed(MemberId requester, RequestId request, const Error& error) {
@@ -453,8 +445,13 @@ void Proposer::opened(const consensus::Poll& proposal) {
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (inside_.provisional.contains(serial)) return;  // a further attempt of a stored command
-    if (const auto start = inside_.source_starts.extract(serial); start && done.ok())
-        start.mapped()->stored_in = group_.incarnation();
+    if (const auto start = inside_.source_starts.extract(serial)) {
+        context_.timers.arm(Timer::backlog, context_.now());
+        if (done.ok()) {
+            start.mapped()->stored_in = group_.incarnation();
+            source_started_at_ = context_.now();
+        }
+    }
     if (auto ended = requests_.end(serial)) {
         // Check that the applied entry is this member's own. A clone (a process on a copy of the
         // data directory) can use the same request numbers until the group has detected it.
@@ -479,7 +476,7 @@ void Proposer::complete(RequestId serial, Requests::Pending&& request, RequestDo
     done.request = request.component_request;
     if (context_.options.member.role != Role::observer ||
         settle_outcome(group_.machine->user_machines(), done)) {
-        return context_.outbox.post(std::move(done));
+        return context_.requests.complete(std::move(done));
     }
     request.is_open = true;
     requests_.add(serial, std::move(request));
@@ -494,7 +491,7 @@ void Proposer::complete_settled_commands() {
         const auto entry = next++;
         if (!settle_outcome(machines, entry->second)) continue;
         requests_.end(entry->first);
-        context_.outbox.post(std::move(entry->second));
+        context_.requests.complete(std::move(entry->second));
         inside_.provisional.erase(entry);
     }
 }

@@ -1,6 +1,3 @@
-// The `log` module takes a request through the Raft log to its outcome. The effects of an applied
-// entry on this member are handled in loop/effects.cpp.
-//
 // Proposer submits this member's commands: to its Appender while it is the leader, and otherwise to
 // its Forwarder.
 //
@@ -10,8 +7,7 @@
 //   proposer.applied(done);                 // an ordered message or registry change was applied
 //
 // The proposer learns the outcome from its own copy of the log, so the leader replies only to
-// reject a command. Every request of the component completes exactly once. Owned by a single
-// GroupLoop.
+// reject a command.
 #pragma once
 
 #include <deque>
@@ -43,11 +39,8 @@ public:
         inside_.appender = &appender;
         inside_.forwarder = &forwarder;
     }
-    /// Detaches from the incarnation. Fails the queued registry changes and discards the requests
-    /// that were kept for a retry.
+    /// Detaches from the incarnation, and forgets all requests. RequestLedger fails them.
     void left();
-    /// Fails all pending and queued requests. Call when this member stops for good.
-    void finished();
 
     // ---- requests of the component ----
     /// Proposes `command` for the component's `request`, or fails the request at once if it cannot
@@ -62,8 +55,12 @@ public:
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
     /// Returns whether `message` must wait, because the first command of its new source is pending.
-    /// send_ordered() refuses it unless that command is stored.
+    /// send_ordered() refuses it unless that command is stored. The end of that wait arms
+    /// Timer::backlog.
     bool awaits_source_start(const io::SendOrdered& message) const;
+    /// Returns the time before which no queued request should expire. Sources start one after the
+    /// other, so each start gives the requests behind it a new timeout.
+    Nanos earliest_timeout() const { return source_started_at_ + request_timeout; }
     /// Proposes the short ordered messages at the front of `commands` as one batch, and returns how
     /// many it has consumed. Returns 0 if fewer than two qualify; the caller must then handle the
     /// first command alone.
@@ -157,7 +154,6 @@ private:
     bool lacks_source_start(const io::SendOrdered& message) const;
     bool has_to_wait() const;
     void go_on_with_changes();
-    void fail_changes(ErrorCode code, const char* why);
     RequestId settled_below(RequestId serial);
     void refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                 const std::string& why);
@@ -167,6 +163,7 @@ private:
     const GroupState& group_;
     const QuorumWatch& watch_;
     Requests requests_;
+    Nanos source_started_at_ = base::long_ago;
     std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
     /// State that is reset when this member leaves its incarnation.
     struct Inside {

@@ -6,8 +6,6 @@
 // A request also ends when an entry of a later term is applied first. The request is then not in
 // the log before that entry, and could be appended later only if a delayed copy reached the new
 // leader.
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>

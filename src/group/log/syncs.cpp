@@ -4,13 +4,17 @@
 
 namespace quorate::group {
 
+void Syncs::add(Waiting sync) {
+    waiting_.push_back(std::move(sync));
+    context_.timers.arm(Timer::syncs, context_.now());
+}
+
 void Syncs::ask(RequestId request, Nanos deadline) {
-    waiting_.push_back(
-        {request, 0, 0, std::min<Nanos>(deadline, context_.now() + request_timeout)});
+    add({request, 0, 0, std::min<Nanos>(deadline, context_.now() + request_timeout)});
 }
 
 void Syncs::ask_for_client(Nanos deadline, std::function<void()> on_synced) {
-    waiting_.push_back({.deadline = deadline, .on_synced = std::move(on_synced)});
+    add({.deadline = deadline, .on_synced = std::move(on_synced)});
 }
 
 void Syncs::ask_for_replicas() {
@@ -29,21 +33,28 @@ void Syncs::ask_for_backup(std::uint64_t ticket) {
     });
 }
 
-void Syncs::fail(const Waiting& sync, ErrorCode code, const std::string& why) {
-    if (sync.request != 0) context_.failed(sync.request, code, why);
-}
-
 void Syncs::on_turn() {
     const Nanos now = context_.now();
     // The deadlines are not sorted: a request that was made before this member joined can follow
     // the sync of ask_for_replicas().
     std::erase_if(waiting_, [&](const Waiting& each) {
         if (each.deadline > now) return false;
-        fail(each, ErrorCode::no_quorum,
-             "sync timed out after about 5 s, before this member had caught up with the leader's "
-             "commit index: try again");
+        if (each.request == 0) return true;
+        context_.failed(
+            each.request, ErrorCode::no_quorum,
+            "sync timed out after about 5 s, before this member had caught up with the leader's "
+            "commit index: try again");
         return true;
     });
+    query();
+    Nanos next = waiting_.empty() ? base::never : ask_again_at_;
+    for (const Waiting& each : waiting_) next = std::min(next, each.deadline);
+    context_.timers.set(Timer::syncs, next);
+}
+
+/// Sends one query for all new requests, or repeats an unanswered one.
+void Syncs::query() {
+    const Nanos now = context_.now();
     const bool new_ones = !waiting_.empty() && waiting_.back().round == 0;
     if (!new_ones && now < ask_again_at_) return;
     ask_again_at_ = base::never;
@@ -70,28 +81,15 @@ void Syncs::answered(std::uint64_t round, std::uint64_t index) {
     }
 }
 
-void Syncs::applied(std::uint64_t index) {
-    std::erase_if(waiting_, [&](const Waiting& each) {
-        const bool done = each.index != 0 && each.index <= index;
-        if (done && each.round > stale_round_) synced_ = true;
-        if (done && each.request != 0)
-            context_.outbox.post(RequestDone{each.request, {}, index, {}});
-        if (done && each.on_synced) each.on_synced();
-        return done;
-    });
-}
-
-void Syncs::fail_all(ErrorCode code, const std::string& why) {
-    for (const Waiting& each : waiting_) fail(each, code, why);
-    waiting_.clear();
-    backup_deadline_ = {};
-}
-
-Nanos Syncs::next_deadline() const {
-    if (waiting_.empty()) return base::never;
-    // The loop may take up a client's read after on_turn().
-    if (waiting_.back().on_synced && waiting_.back().round == 0) return context_.now();
-    return std::min(ask_again_at_, std::ranges::min(waiting_, {}, &Waiting::deadline).deadline);
+bool Syncs::applied(std::uint64_t index) {
+    return 0 < std::erase_if(waiting_, [&](const Waiting& each) {
+               const bool done = each.index != 0 && each.index <= index;
+               if (done && each.round > stale_round_) synced_ = true;
+               if (done && each.request != 0)
+                   context_.requests.complete(RequestDone{each.request, {}, index, {}});
+               if (done && each.on_synced) each.on_synced();
+               return done;
+           });
 }
 
 // ---- the leader's side ----

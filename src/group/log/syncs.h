@@ -16,8 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/context.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
@@ -58,9 +57,8 @@ public:
     }
     void on_turn();
     void answered(std::uint64_t round, std::uint64_t index);
-    void applied(std::uint64_t index);
-    void fail_all(ErrorCode code, const std::string& why);
-    Nanos next_deadline() const;
+    /// Completes the syncs that wait for `index` at most. Returns whether there was one.
+    bool applied(std::uint64_t index);
 
     void check_invariants() const;  ///< Defined in tests/invariants.
 
@@ -75,7 +73,8 @@ private:
         std::function<void()> on_synced = {};
     };
 
-    void fail(const Waiting& sync, ErrorCode code, const std::string& why);
+    void add(Waiting sync);
+    void query();
 
     Context& context_;
     const AskLeader ask_leader_;
@@ -95,10 +94,9 @@ private:
 /// The leader's side of sync(). The leader confirms its leadership with a quorum, then replies with
 /// its commit index. Every member has an instance, because it may become the leader. Lives as long
 /// as an incarnation.
-class SyncHandler {
+class SyncHandler : Services {
 public:
-    SyncHandler(Context& context, const GroupState& group, FrameSender& sender, Syncs& own)
-        : context_(context), group_(group), sender_(sender), own_(own) {}
+    SyncHandler(const Services& services, Syncs& own) : Services(services), own_(own) {}
 
     /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
     void asked(MemberId member, std::uint64_t round);
@@ -106,9 +104,6 @@ public:
     void answer(const raft::Output& output);
 
 private:
-    Context& context_;
-    const GroupState& group_;
-    FrameSender& sender_;
     Syncs& own_;  ///< Receives the replies to the leader's own queries.
     /// For each pending Raft read id, the member that sent the query and the query's number.
     std::map<std::uint64_t, std::pair<MemberId, std::uint64_t>> reads_;

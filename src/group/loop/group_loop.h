@@ -64,6 +64,11 @@ public:
     base::Nanos promised_until() const;   ///< in any incarnation (rule 5)
 
     void check_invariants() const;  ///< Defined in tests/invariants.
+    /// Runs each subsystem that the last turn has skipped, and aborts if it does anything.
+    /// `outputs` counts the calls of the mailbox. Defined in tests/invariants.
+    void check_skipped_subsystems(const std::function<std::uint64_t()>& outputs);
+    /// Returns the names of the subsystems that the last turn has run. Defined in tests/invariants.
+    std::vector<std::string> active_subsystems() const;
 
 private:
     class Impl;

@@ -18,23 +18,21 @@
 #include <vector>
 
 #include "base/send_window.h"
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "group/core/peers.h"
+#include "group/core/services.h"
 #include "group/machines/compaction_pin.h"
 #include "io/machine_exchange.h"
 #include "quorate/transfer_status.h"
 
 namespace quorate::group {
 
-class CheckpointDriver {
+class CheckpointDriver : Services {
 public:
     /// Proposes a command. Returns false if it could be neither appended to the log nor forwarded
     /// to the leader.
     using Propose = std::function<bool(consensus::Command)>;
 
-    CheckpointDriver(Context& context, const GroupState& group, const Peers& peers, Propose propose)
-        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+    CheckpointDriver(const Services& services, Propose propose)
+        : Services(services), propose_(std::move(propose)) {}
 
     void on_turn(std::span<const io::LocalReplica> replicas);
     /// Call it before proposing `command`, or a poll on it. If the command's machine
@@ -128,9 +126,6 @@ private:
     void upload(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Progress& progress);
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const Propose propose_;
     std::map<std::string, Progress> progress_;
     std::uint64_t seen_ = 0;  ///< UserMachines::control_changed_at() in the last on_turn()

@@ -1,22 +1,21 @@
 // Publishes the group's user state machines to the component, and determines whether this member's
-// copy of them is up to date (io::MachineView::synced). Owned by a single GroupLoop.
+// copy of them is up to date (io::MachineView::synced).
 #pragma once
 
 #include <cstdint>
 #include <span>
 
-#include "group/core/context.h"
+#include "group/core/services.h"
 #include "group/log/syncs.h"
 #include "group/membership/quorum_watch.h"
 #include "io/machine_exchange.h"
 
 namespace quorate::group {
 
-class MachinePublisher {
+class MachinePublisher : Services {
 public:
-    MachinePublisher(Context& context, const GroupState& group, const QuorumWatch& watch,
-                     io::Mailbox& mailbox)
-        : context_(context), group_(group), watch_(watch), mailbox_(mailbox) {}
+    MachinePublisher(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Invalidates the last sync if this member may have missed commits since. If the component has
     /// replicas, starts a new sync when one is needed.
@@ -38,10 +37,7 @@ public:
 private:
     bool is_connected() const { return context_.life.is_joined() && watch_.has_usable_quorum(); }
 
-    Context& context_;
-    const GroupState& group_;
     const QuorumWatch& watch_;
-    io::Mailbox& mailbox_;
     io::MachineView view_;  ///< the last view that was published
     MemberId submitter_;
     /// The log index of the first command that this run submitted under the member id `submitter_`.

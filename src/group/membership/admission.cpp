@@ -14,14 +14,10 @@ namespace {
 constexpr std::size_t max_newcomers = 1024;
 }  // namespace
 
-Admission::Admission(Context& context, const GroupState& group, FrameSender& sender,
-                     FailureDetector& failure_detector, Peers& peers, const QuorumWatch& watch,
-                     ResizeTracker& sizes, Propose propose)
-    : context_(context),
-      group_(group),
-      sender_(sender),
+Admission::Admission(const Services& services, FailureDetector& failure_detector,
+                     const QuorumWatch& watch, ResizeTracker& sizes, Propose propose)
+    : Services(services),
       failure_detector_(failure_detector),
-      peers_(peers),
       watch_(watch),
       sizes_(sizes),
       propose_(std::move(propose)) {

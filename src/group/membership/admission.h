@@ -18,13 +18,10 @@
 
 namespace quorate::group {
 
-class Admission {
+class Admission : Services {
 public:
-    /// Proposes a command once. Admission itself retries commands that do not take effect.
-    using Propose = std::function<void(const consensus::Command&)>;
     /// Starts the peer timeout of every member of the initial roster now.
-    Admission(Context& context, const GroupState& group, FrameSender& sender,
-              FailureDetector& failure_detector, Peers& peers, const QuorumWatch& watch,
+    Admission(const Services& services, FailureDetector& failure_detector, const QuorumWatch& watch,
               ResizeTracker& sizes, Propose propose);
 
     /// Handles a JoinRequest and replies to it. The leader admits, defers or refuses the sender. A
@@ -59,11 +56,7 @@ private:
         Nanos propose_at{};
     };
 
-    Context& context_;
-    const GroupState& group_;
-    FrameSender& sender_;
     FailureDetector& failure_detector_;
-    Peers& peers_;
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
     Propose propose_;

@@ -4,7 +4,7 @@
 // The leader *dissolves* the incarnation: it abandons it, and asks its followers to do the same.
 // They keep their promises, as in any reset, and the next founding carries the state over. No
 // acknowledged write is lost, because the leader decides only if its whole log holds none, and
-// leaves in the same step. Owned by a single GroupLoop.
+// leaves in the same step.
 #pragma once
 
 #include "group/membership/quorum_watch.h"
@@ -15,11 +15,10 @@ namespace quorate::group {
 /// member must then keep its state instead of joining.
 bool would_adopt(const Context& context, const Peer& peer);
 
-class Adoption {
+class Adoption : Services {
 public:
-    Adoption(const Context& context, const GroupState& group, const Peers& peers,
-             const QuorumWatch& watch)
-        : context_(context), group_(group), peers_(peers), watch_(watch) {}
+    Adoption(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Returns whether this member's incarnation, founded `age` ago, would adopt a survivor's
     /// state. Only the leader's result is authoritative. This member must be in an incarnation.
@@ -36,9 +35,6 @@ private:
     bool has_writes() const;
     bool has_founders() const;
 
-    const Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const QuorumWatch& watch_;
     int dissolutions_ = 0;  ///< since this member's group last had state
 };

@@ -16,16 +16,12 @@ Nanos plausible(Nanos duration) {
 
 }  // namespace
 
-AgeTracker::AgeTracker(const Context& context, const GroupState& group, Peers& peers,
-                       const FrameSender& sender, io::LogStore* store)
-    : context_(context),
-      group_(group),
-      peers_(peers),
-      sender_(sender),
+AgeTracker::AgeTracker(const Services& services, io::LogStore* store)
+    : Services(services),
       store_(store),
-      founded_at_(context.now()),
-      entered_at_(context.now()),
-      store_at_(context.now() + shortest_store_interval) {
+      founded_at_(context_.now()),
+      entered_at_(context_.now()),
+      store_at_(context_.now() + shortest_store_interval) {
     // A founding carries over the state of its proposer, which is the first in its roster.
     const std::vector<MemberRecord>& founders = group_.machine->founding().roster;
     const MemberId proposer = founders.empty() ? MemberId{} : founders.front().id;

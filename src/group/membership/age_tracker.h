@@ -16,17 +16,15 @@
 
 #include <optional>
 
-#include "group/core/frame_sender.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 #include "io/log_store.h"
 
 namespace quorate::group {
 
-class AgeTracker {
+class AgeTracker : Services {
 public:
     /// `store` is null for a volatile member.
-    AgeTracker(const Context& context, const GroupState& group, Peers& peers,
-               const FrameSender& sender, io::LogStore* store);
+    AgeTracker(const Services& services, io::LogStore* store);
 
     /// Continues from the age in the data directory. Call it if the incarnation was read from
     /// there.
@@ -46,10 +44,6 @@ private:
     Nanos longest_failover() const;
     bool is_led() const { return led_at_ + longest_failover() >= context_.now(); }
 
-    const Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    const FrameSender& sender_;
     io::LogStore* store_;
     Nanos founded_at_;
     /// The start and the end (so far) of the latest period in which the incarnation was led.

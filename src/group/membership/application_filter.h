@@ -4,22 +4,19 @@
 //
 // A member with MemberOptions::application is *named*. A nameless member adopts the application of
 // the named members that it knows, so that it cannot join two applications into one group.
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <map>
 #include <set>
 #include <string>
 
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class ApplicationFilter {
+class ApplicationFilter : Services {
 public:
-    ApplicationFilter(Context& context, const GroupState& group, Peers& peers, FrameSender& sender)
-        : context_(context), group_(group), peers_(peers), sender_(sender) {}
+    explicit ApplicationFilter(const Services& services) : Services(services) {}
 
     /// Returns false if `frame` must be dropped, because its sender belongs or may belong to
     /// another application. Call it only for a frame whose sender has been authenticated.
@@ -37,10 +34,6 @@ private:
     bool queries_roster();
     void adopt();
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
     /// The applications of a nameless member's named peers. refresh() drops those that are neither
     /// in the roster nor alive in the peer table, which bounds the size.
     std::map<MemberId, std::string> named_;

@@ -58,6 +58,8 @@ void FailureDetector::on_turn() {
                 endpoint, context_.now(),
                 std::max(suspicion.since, context_.now() - context_.timing().heartbeat));
         }
+        if (!suspicion.asked) context_.timers.arm(Timer::probes, suspicion.probe_at);
+        context_.timers.arm(Timer::membership_watch, now());
         ++entry;
     }
 }
@@ -68,6 +70,7 @@ void FailureDetector::probe_answered(const io::ProbeAnswered& answer) {
         if (!suspicion.asked || sender_.endpoint_of(id) != answer.endpoint) continue;
         suspicion.asked = false;
         suspicion.probe_at = context_.now() + suspicion.pause;
+        context_.timers.arm(Timer::probes, suspicion.probe_at);
         suspicion.pause = std::min(2 * suspicion.pause, context_.timing().heartbeat);
         // A refused connection is evidence of death only if the peer was known to listen at this
         // endpoint before the probe started. Otherwise the peer may have started listening after
@@ -148,14 +151,6 @@ Nanos FailureDetector::last_heard_at(MemberId id) const {
     const Peer* peer = peers_.find(id);
     const Nanos heard = peer ? peer->heard_at : base::long_ago;
     return group_.raft ? std::max(group_.raft->heard_at(id), heard) : heard;
-}
-
-Nanos FailureDetector::next_deadline() const {
-    Nanos next = base::never;
-    for (const auto& [id, suspicion] : suspects_) {
-        if (!suspicion.asked) next = std::min(next, suspicion.probe_at);
-    }
-    return next;
 }
 
 }  // namespace quorate::group

@@ -8,30 +8,23 @@
 //   failure_detector.on_turn();     // probes until the peer is heard or declared dead
 //   failure_detector.probe_answered(answer);
 //
-// Silence is not evidence of death, but it does lead to eviction: see is_silent(). Owned by a
-// single GroupLoop.
+// Silence is not evidence of death, but it does lead to eviction: see is_silent().
 #pragma once
 
 #include <functional>
 #include <map>
 #include <string>
 
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class FailureDetector {
+class FailureDetector : Services {
 public:
     /// `died` is called for each peer that is declared dead. A leaderless group relies on this
     /// callback, because such a group has no log that reports departures.
-    FailureDetector(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-                    io::Transport& transport, std::function<void(MemberId)> died)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          transport_(transport),
-          died_(std::move(died)) {}
+    FailureDetector(const Services& services, std::function<void(MemberId)> died)
+        : Services(services), died_(std::move(died)) {}
 
     /// Probes `id` repeatedly until it is heard, is declared dead, or peer_timeout has passed. A
     /// single probe is not enough, because a process that is exiting may still accept connections.
@@ -80,7 +73,6 @@ public:
     /// lists `id` as a voter, because its death could make a quorum impossible.
     void forget(MemberId id);
     void forget_all() { suspects_.clear(); }
-    Nanos next_deadline() const;
 
     void check_invariants() const;  ///< Defined in tests/invariants.
 
@@ -95,11 +87,6 @@ private:
         bool asked = false;  ///< True while a probe is in flight.
     };
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
-    io::Transport& transport_;
     std::function<void(MemberId)> died_;
     std::map<MemberId, Suspicion> suspects_;
     Nanos next_voter_check_ = base::long_ago;

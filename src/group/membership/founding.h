@@ -8,7 +8,7 @@
 //
 // A member that proposes or accepts a founding promises to support no other founding or leader for
 // election_min (election_hold_off.h). An acceptance counts only within that time, so no member is
-// counted by two foundings at once. Owned by a single GroupLoop.
+// counted by two foundings at once.
 #pragma once
 
 #include <map>
@@ -18,25 +18,16 @@
 #include <string>
 #include <vector>
 
-#include "group/core/frame_sender.h"
-#include "group/core/group_state.h"
-#include "group/lease/election_hold_off.h"
+#include "group/core/services.h"
 #include "group/membership/state_fetch.h"
 #include "io/log_store.h"
 
 namespace quorate::group {
 
-class Founding {
+class Founding : Services {
 public:
-    Founding(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-             ElectionHoldOff& hold_off, StateFetch& fetch, Enter enter)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          hold_off_(hold_off),
-          fetch_(fetch),
-          enter_(std::move(enter)) {}
+    Founding(const Services& services, StateFetch& fetch, Enter enter)
+        : Services(services), fetch_(fetch), enter_(std::move(enter)) {}
 
     /// Proposes a founding if enough members are available and this member's delay has passed. Call
     /// it only while this member is neither in an incarnation nor trying to join one.
@@ -120,11 +111,6 @@ private:
     /// Converts a time on the raw clock (Moment::raw) to the monotonic clock.
     Nanos when_over(Nanos raw) const { return context_.now() + (raw - context_.time.raw); }
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
-    ElectionHoldOff& hold_off_;
     StateFetch& fetch_;
     Enter enter_;
     std::optional<Own> own_;

@@ -12,9 +12,6 @@ namespace {
 /// The number of heartbeats between Hellos to a peer whose replies arrive too late to count.
 constexpr int late_peer_heartbeats = 4;
 
-Nanos due_at(const HelloTarget& target) {
-    return target.hinted ? base::never : std::min(target.next_at, target.required_at);
-}
 }  // namespace
 
 bool HelloScheduler::reaches_leader() const {
@@ -98,7 +95,7 @@ void HelloScheduler::on_turn() {
     // If the admission has stalled, finding the next leader needs fresh replies.
     if (awaited && !awaits_admission_ && !group_.raft) peers_.rediscover(context_.now());
     for (auto& [endpoint, target] : peers_.targets()) {
-        if (context_.now() < due_at(target)) continue;
+        if (context_.now() < target.due_at()) continue;
         // A silent member may later receive and answer all Hellos at once. Back off exponentially,
         // or those replies could congest a shared network after a short outage.
         const Nanos backoff =
@@ -114,6 +111,9 @@ void HelloScheduler::on_turn() {
         target.required_at = base::never;
         if (endpoint != sender_.own_endpoint()) sender_.send({}, endpoint, prepare(target));
     }
+    Nanos next = base::never;
+    for (const auto& [endpoint, target] : peers_.targets()) next = std::min(next, target.due_at());
+    context_.timers.set(Timer::hellos, next);
 }
 
 /// Speeds up a founding on a high-latency network. Once all members have replied, sends their
@@ -140,12 +140,6 @@ void HelloScheduler::share_founders() {
             sender_.send({}, endpoint, hello);
         }
     }
-}
-
-Nanos HelloScheduler::next_deadline() const {
-    Nanos next = base::never;
-    for (const auto& [endpoint, target] : peers_.targets()) next = std::min(next, due_at(target));
-    return next;
 }
 
 wire::Hello HelloScheduler::prepare(HelloTarget& target) {

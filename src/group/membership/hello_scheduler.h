@@ -17,7 +17,7 @@
 
 namespace quorate::group {
 
-class HelloScheduler {
+class HelloScheduler : Services {
 public:
     /// The base interval between Hellos, and between announcements, once is_settled() is true.
     static constexpr Nanos resting_interval = std::chrono::seconds(1);
@@ -26,14 +26,9 @@ public:
     /// A Hello normally overtakes queued messages. Behind them, its reply proves their arrival.
     enum class Order : std::uint8_t { ahead, behind_messages };
 
-    HelloScheduler(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-                   io::Transport& transport, const FailureDetector& failure_detector,
+    HelloScheduler(const Services& services, const FailureDetector& failure_detector,
                    const QuorumWatch& watch, const Joining& joining, MakeHello make_hello)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          transport_(transport),
+        : Services(services),
           failure_detector_(failure_detector),
           watch_(watch),
           joining_(joining),
@@ -41,7 +36,6 @@ public:
 
     /// Sends the periodic and the required Hellos that are due.
     void on_turn();
-    Nanos next_deadline() const;
     /// Sends a Hello with the caller's `nonce`, at most once per heartbeat. Call it in every
     /// iteration while the reply is missing.
     void challenge(const std::string& endpoint, std::uint64_t nonce, Order order = Order::ahead);
@@ -83,11 +77,6 @@ private:
     void end_backoff(HelloTarget& target);
     bool is_known(MemberId id) const;
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
-    io::Transport& transport_;
     const FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     const Joining& joining_;

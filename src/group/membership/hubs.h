@@ -1,5 +1,5 @@
 // Avoids all-to-all connections while a large group has no leader, so that the number of
-// connections grows only linearly with the group's size (docs/decisions/042-hubs.md).
+// connections grows only linearly with the group's size (docs/decisions/network.md).
 //
 // The *hubs* are the full members with the smallest ids. They are the first to propose a founding
 // or to start an election, so it is enough that each member contacts its seeds and the hubs. If

@@ -52,6 +52,7 @@ bool Joining::on_turn() {
         target_->ask_at = context_.now() + context_.timing().heartbeat;
         if (!receives_state()) send_request();
     }
+    context_.timers.arm(Timer::join_request, target_->ask_at);
     return begins;
 }
 

@@ -4,8 +4,6 @@
 //   joining.ask_again();           // after an eviction, or after losing contact with the leader
 //   joining.answered(from, reply);
 //   joining.take_state(from, …);   // the newcomer enters with the leader's snapshot
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <memory>
@@ -14,10 +12,7 @@
 #include <utility>
 
 #include "codec/snapshot_image.h"
-#include "group/core/context.h"
-#include "group/core/frame_sender.h"
-#include "group/core/group_state.h"
-#include "group/lease/election_hold_off.h"
+#include "group/core/services.h"
 #include "group/reconfiguration/resize_tracker.h"
 #include "raft/snapshot_assembly.h"
 
@@ -62,16 +57,9 @@ private:
     consensus::StateParser parser_;
 };
 
-class Joining {
+class Joining : Services {
 public:
-    Joining(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-            ElectionHoldOff& hold_off, Enter enter)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          hold_off_(hold_off),
-          enter_(std::move(enter)) {}
+    Joining(const Services& services, Enter enter) : Services(services), enter_(std::move(enter)) {}
 
     /// Picks an incarnation to join and sends a JoinRequest every heartbeat. Returns true if this
     /// call picked a new incarnation.
@@ -116,8 +104,6 @@ public:
     /// Answers an Append with needs_snapshot, so that the leader sends its snapshot.
     void request_snapshot(const wire::Header& from, const raft::Append& append);
 
-    Nanos next_deadline() const { return target_ ? target_->ask_at : base::never; }
-
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
@@ -143,11 +129,6 @@ private:
     void send_request();
     bool waits_after(const wire::JoinReply& reply);
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
-    ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Target> target_;
     bool has_asked_ = false;

@@ -2,7 +2,7 @@
 // Each member discovers the others independently, by Hello and HelloReply, and notifies its
 // component (docs/internals/members.md, Leaderless groups).
 //
-// Owned by a single GroupLoop. The member list is stored in GroupState.
+// The member list is stored in GroupState.
 #pragma once
 
 #include <map>
@@ -13,15 +13,10 @@
 
 namespace quorate::group {
 
-class LeaderlessGroup {
+class LeaderlessGroup : Services {
 public:
-    LeaderlessGroup(Context& context, GroupState& group, Peers& peers, FrameSender& sender,
-                    FailureDetector& failure_detector)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          failure_detector_(failure_detector) {}
+    LeaderlessGroup(const Services& services, FailureDetector& failure_detector)
+        : Services(services), failure_detector_(failure_detector) {}
 
     /// Starts the member list with only this member in it.
     void open();
@@ -40,10 +35,6 @@ public:
 private:
     void show(MemberRecord& member, const std::vector<Property>& properties);
 
-    Context& context_;
-    GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
     FailureDetector& failure_detector_;
     struct Missed {
         MemberId id;

@@ -17,6 +17,7 @@ void LoneFounding::continue_alone(Pair::Completion done) {
     }
     if (pending_.empty()) since_ = context_.now();
     pending_.push_back(std::move(done));
+    context_.timers.arm(Timer::membership_watch, now());
 }
 
 bool LoneFounding::hears_other_member() const {

@@ -1,6 +1,6 @@
 // Lets an operator start a volatile pair on one machine, with `quorate continue-alone`
 // (docs/internals/pairs.md). A component's or a fence's call never takes this path, because only an
-// operator can accept that the pair's state is lost. Owned by a single GroupLoop.
+// operator can accept that the pair's state is lost.
 #pragma once
 
 #include <vector>
@@ -10,11 +10,10 @@
 
 namespace quorate::group {
 
-class LoneFounding {
+class LoneFounding : Services {
 public:
-    LoneFounding(Context& context, const GroupState& group, const Peers& peers, Founding& founding,
-                 Pair& pair)
-        : context_(context), group_(group), peers_(peers), founding_(founding), pair_(pair) {}
+    LoneFounding(const Services& services, Founding& founding, Pair& pair)
+        : Services(services), founding_(founding), pair_(pair) {}
 
     /// Works like Pair::continue_alone(), but a volatile member that is in no incarnation first
     /// founds one.
@@ -25,9 +24,6 @@ private:
     bool hears_other_member() const;
     void fail(const Error& error);
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     Founding& founding_;
     Pair& pair_;
     std::vector<Pair::Completion> pending_;

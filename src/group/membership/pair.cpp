@@ -109,6 +109,7 @@ void Pair::continue_alone(Completion done) {
     if (!pending_)
         pending_ = Pending{{}, context_.now(), peers_.start_of(other_voter()), is_sole_voter()};
     pending_->completions.push_back(std::move(done));
+    context_.timers.arm(Timer::membership_watch, now());
 }
 
 void Pair::on_turn(bool is_disk_full) {
@@ -119,6 +120,7 @@ void Pair::on_turn(bool is_disk_full) {
         configured_at_ = context_.now();
     watch_other_disk();
     update_silent_peer(is_disk_full);
+    arm_timers();
     if (is_sole_voter()) return poll_other_member();
     replaced_endpoint_.clear();
 }
@@ -230,16 +232,17 @@ void Pair::left() {
                  "this member left its group or incarnation before it held the lease alone"});
 }
 
-Nanos Pair::next_deadline() const {
-    if (!context_.options.spec.pair || !group_.raft || !other_voter()) return base::never;
-    Nanos next = base::never;
-    const auto consider = [&](Nanos silence) {
-        const Nanos due = silent_since() + silence;
-        if (due > context_.now()) next = std::min(next, due);
-    };
-    consider(context_.timing().election_max);
-    if (pending_) consider(context_.longest_lease());
-    return next;
+void Pair::arm_timers() {
+    const Nanos silent_at = silent_since() + context_.timing().election_max;
+    const bool is_healthy = other_voter() && group_.leader() && now() < silent_at &&
+                            stalled_at_ == base::never && silent_peer_.empty() && !pending_;
+    if (!is_healthy) context_.timers.arm(Timer::membership_watch, now());
+    if (!other_voter()) return;
+    const Nanos may_continue_at =
+        pending_ ? silent_since() + context_.longest_lease() : base::never;
+    for (const Nanos due : {silent_at, may_continue_at}) {
+        if (due > now()) context_.timers.arm(Timer::pair, due);
+    }
 }
 
 bool Pair::is_rival(MemberId id, const Peer& peer, Nanos asked_at) const {

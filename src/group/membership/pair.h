@@ -2,10 +2,10 @@
 // (docs/internals/pairs.md). Leaving and Admission move the vote when a member stops or returns.
 //
 //   pair.continue_alone(done);   // the operator states that the other machine is off
-//   pair.on_turn(false);         // every loop iteration: continues once the other has been silent
+//   pair.on_turn(false);         // continues once the other has been silent
 //   pair.complete_requests();    // after the lease has been published
 //
-// Outside a pair, it only refuses requests. Owned by a single GroupLoop.
+// Outside a pair, it only refuses requests.
 #pragma once
 
 #include <functional>
@@ -22,17 +22,14 @@ namespace quorate::group {
 bool may_take_second_vote(const Context& context, const GroupState& group,
                           const MemberRecord& member);
 
-class Pair {
+class Pair : Services {
 public:
-    using Propose = std::function<void(const consensus::Command&)>;
     /// Receives the outcome of continue_alone(): an error, or nullopt for success.
     using Completion = std::function<void(std::optional<Error>)>;
 
-    Pair(Context& context, const GroupState& group, Peers& peers, FailureDetector& failure_detector,
-         const QuorumWatch& watch, Propose propose)
-        : context_(context),
-          group_(group),
-          peers_(peers),
+    Pair(const Services& services, FailureDetector& failure_detector, const QuorumWatch& watch,
+         Propose propose)
+        : Services(services),
           failure_detector_(failure_detector),
           watch_(watch),
           propose_(std::move(propose)) {}
@@ -44,7 +41,6 @@ public:
     const std::string& silent_peer() const { return silent_peer_; }  ///< See GroupStatus.
     /// Completes the pending requests if this member has continued and holds Raft's lease.
     void complete_requests();
-    Nanos next_deadline() const;
     /// Fails the pending requests. Call it when this member leaves its incarnation.
     void left();
 
@@ -89,13 +85,11 @@ private:
     void watch_other_disk();
     void update_silent_peer(bool is_disk_full);
     void poll_other_member();
+    void arm_timers();
     void advance(Pending& pending);
     void finish(const std::optional<Error>& error);
     void raise_epoch_above(MemberId rival, std::uint64_t epoch);
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
     FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     Propose propose_;

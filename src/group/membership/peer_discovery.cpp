@@ -22,11 +22,6 @@ void PeerDiscovery::announce_move() {
     }
 }
 
-Nanos PeerDiscovery::next_deadline() const {
-    const Nanos dial_at = deferred_beacon_ ? hellos_.next_dial_at() : base::never;
-    return std::min({announce_at_, dial_at, hellos_.next_deadline()});
-}
-
 void PeerDiscovery::introduce(const wire::Header& from, const wire::Introduction& self) {
     const Peer& peer = peers_.introduce(from.sender, self, context_.now());
     transport_.learn_key(self.endpoint, peer.key);
@@ -72,10 +67,6 @@ void PeerDiscovery::locate(MemberId id, const wire::HelloReply& reply) {
                       endpoint);
     peers_.vacate(former, id);
     context_.membership_changed();
-}
-
-void PeerDiscovery::verify(const std::string& endpoint) {
-    peers_.request_reply(endpoint, context_.now(), context_.now() - context_.timing().heartbeat);
 }
 
 void PeerDiscovery::withhold_vote(const wire::HelloReply& reply, Nanos duration) {

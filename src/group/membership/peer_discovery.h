@@ -4,8 +4,6 @@
 //   discovery.on_turn();
 //   discovery.greeted(from, hello);                  // replies immediately
 //   if (const Peer* peer = discovery.answered(…)) …  // a new or updated peer
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -19,37 +17,33 @@
 
 namespace quorate::group {
 
-class PeerDiscovery {
+class PeerDiscovery : Services {
 public:
     /// Returns the Seniority to send to a member of the given incarnation, which may be empty.
     using SeniorityFor = std::function<wire::Seniority(IncarnationId)>;
 
-    PeerDiscovery(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-                  io::Transport& transport, ElectionHoldOff& hold_off,
-                  FailureDetector& failure_detector, const QuorumWatch& watch, ResizeTracker& sizes,
-                  Joining& joining, SeniorityFor seniority_for)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          transport_(transport),
-          hold_off_(hold_off),
+    PeerDiscovery(const Services& services, FailureDetector& failure_detector,
+                  const QuorumWatch& watch, ResizeTracker& sizes, Joining& joining,
+                  SeniorityFor seniority_for)
+        : Services(services),
           failure_detector_(failure_detector),
           watch_(watch),
           sizes_(sizes),
           joining_(joining),
           seniority_for_(std::move(seniority_for)),
-          announced_endpoint_(transport.endpoint()) {}
+          announced_endpoint_(transport_.endpoint()) {}
 
     void on_turn() {
         if (started_at_ == base::never) started_at_ = context_.now();
         had_company_ |= group_.members_met.size() > 1;
-        if (sender_.own_endpoint() != announced_endpoint_) announce_move();
+        if (has_moved()) announce_move();
         hellos_.on_turn();
         announce();
         dial_deferred_beacon();
+        context_.timers.arm(Timer::beacon, announce_at_);
+        if (deferred_beacon_) context_.timers.arm(Timer::beacon, hellos_.next_dial_at());
     }
-    Nanos next_deadline() const;
+    bool has_moved() const { return sender_.own_endpoint() != announced_endpoint_; }
     HelloScheduler& hellos() { return hellos_; }
     ApplicationFilter& applications() { return applications_; }
 
@@ -75,8 +69,6 @@ public:
     void locate(MemberId id, const wire::HelloReply& reply);
     /// Asks all members to abandon the incarnation that this member leads (adoption.h).
     void announce_dissolution();
-    /// Requests a Hello to check a report that may be stale or forged, at most once per heartbeat.
-    void verify(const std::string& endpoint);
     /// Withholds this member's vote for `duration` because of `reply`. Queries the sender again
     /// early enough for its next reply to renew the wait, even if Hellos are throttled.
     void withhold_vote(const wire::HelloReply& reply, Nanos duration);
@@ -105,12 +97,6 @@ private:
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos announcement_interval() const;
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
-    io::Transport& transport_;
-    ElectionHoldOff& hold_off_;
     FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
@@ -120,15 +106,8 @@ private:
     Nanos started_at_ = base::never;
     bool had_company_ = false;  ///< True once this leaderless member has had another in its list.
     Nanos announce_at_{};
-    ApplicationFilter applications_{context_, group_, peers_, sender_};
-    HelloScheduler hellos_{context_,
-                           group_,
-                           peers_,
-                           sender_,
-                           transport_,
-                           failure_detector_,
-                           watch_,
-                           joining_,
+    ApplicationFilter applications_{*this};
+    HelloScheduler hellos_{*this, failure_detector_, watch_, joining_,
                            [this](const HelloTarget* target) {
                                return target != nullptr ? hello_for(*target) : make_hello();
                            }};

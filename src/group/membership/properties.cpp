@@ -1,6 +1,9 @@
 #include "group/membership/properties.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "group/budget/status.h"
 
 namespace quorate::group {
 
@@ -41,6 +44,13 @@ void Properties::on_heartbeat() {
     }
     leaderless_.shows(context_.self, own_);
     for (const MemberRecord& member : group_.members_met) send_own_to(member.id);
+}
+
+void Properties::report_silence(bool is_silent) {
+    if (!group_.machine || std::exchange(is_silent_, is_silent) == is_silent) return;
+    const std::uint64_t session = group_.session_of(context_.self);
+    assign({support::silent_property,
+            is_silent ? budget::quote_budgets_of(group_.machine->registry(), session) : ""});
 }
 
 void Properties::show_uncommitted(std::string_view name, std::vector<MemberInfo>& members) const {

@@ -11,16 +11,13 @@
 #include "group/membership/hubs.h"
 #include "group/membership/rivals.h"
 #include "raft/quorum.h"
+#include "support/milliseconds.h"
 
 namespace quorate::group {
 
 namespace {
 /// An upper bound on the time that the transport needs to reconnect after an outage has ended.
 constexpr Nanos time_to_reconnect = std::chrono::milliseconds(1500);
-
-std::string in_ms(Nanos time) {
-    return std::to_string(time.count() / 1000000) + " ms";
-}
 
 /// Returns whether enough founders became available (at time `since`) because a peer started,
 /// rather than because a network outage ended. After an outage, the missing voters may be about to
@@ -199,6 +196,23 @@ bool QuorumWatch::is_alive(MemberId id) const {
     return peer->heard_at + 2 * election_max + between_hellos >= context_.now();
 }
 
+void QuorumWatch::list_members(std::vector<MemberInfo>& members) const {
+    const Raft* raft = group_.raft.get();
+    members.resize(group_.roster().size());
+    auto member = members.begin();
+    for (const MemberRecord& record : group_.roster()) {
+        member->id = record.id;
+        member->name = record.name;
+        member->role = record.role;
+        member->voter = raft && raft->configuration().is_voter(record.id);
+        member->alive = is_alive(record.id);
+        member->properties = record.properties;
+        member->endpoint = record.endpoint;
+        member->disk_stalled = raft && raft->is_disk_stalled(record.id);
+        ++member;
+    }
+}
+
 /// Returns the number of live members in the roster, excluding observers.
 std::uint32_t QuorumWatch::alive_count() const {
     const auto& roster = group_.roster();
@@ -348,11 +362,11 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
         // An election can be impossible even with a quorum: the last leader may have committed
         // entries that only a witness holds, and a witness never leads.
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
-        return "no leader for " + in_ms(*refound_after) + " despite a quorum";
+        return "no leader for " + support::in_ms(*refound_after) + " despite a quorum";
     }
     if (!is_possible()) return "a quorum is impossible: too many voters were declared dead";
     if (seen_.quorum_at + *refound_after > context_.now()) return std::nullopt;
-    return "no quorum for " + in_ms(*refound_after);
+    return "no quorum for " + support::in_ms(*refound_after);
 }
 
 /// Returns whether this durable member can safely abandon its incarnation to found a new one.

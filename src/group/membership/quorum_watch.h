@@ -1,14 +1,9 @@
-// The `membership` module implements discovery, founding, joining, failure detection and leaving.
-// Leader election is in src/raft, and the failure detector is in failure_detector.h.
-//
 // QuorumWatch reports changes of the leader and the quorum to the component. It also decides when
 // this member must abandon its incarnation (docs/internals/protocol.md, Lost quorum).
 //
 //   watch.entered();
 //   if (const MemberId leader = watch.report_leader()) …   // every iteration: a new leader
 //   if (const auto why = watch.check_quorum()) …          // every heartbeat: must abandon
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -16,22 +11,18 @@
 #include <optional>
 #include <string>
 
-#include "group/core/context.h"
+#include "group/core/services.h"
 #include "group/membership/failure_detector.h"
 #include "group/reconfiguration/resize_tracker.h"
 
 namespace quorate::group {
 
-class QuorumWatch {
+class QuorumWatch : Services {
 public:
     using WhyElected = std::function<ElectionTrigger(MemberId leader, raft::Term term)>;
-    QuorumWatch(Context& context, const GroupState& group, Peers& peers, const FrameSender& sender,
-                const FailureDetector& failure_detector, const ResizeTracker& sizes,
-                WhyElected why_elected)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
+    QuorumWatch(const Services& services, const FailureDetector& failure_detector,
+                const ResizeTracker& sizes, WhyElected why_elected)
+        : Services(services),
           failure_detector_(failure_detector),
           sizes_(sizes),
           why_elected_(std::move(why_elected)) {}
@@ -115,6 +106,8 @@ public:
     /// and incarnations.
     void report_quorum();
     bool is_alive(MemberId id) const;
+    /// Overwrites `members` in place with the roster, so that the strings reuse their memory.
+    void list_members(std::vector<MemberInfo>& members) const;
 
     /// Returns whether this incarnation holds no data, as far as this member knows: no entry is
     /// committed, and the log contains only roster changes and Raft's own entries.
@@ -138,10 +131,6 @@ private:
     bool can_be_replaced() const;
     std::uint32_t alive_count() const;
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    const FrameSender& sender_;
     const FailureDetector& failure_detector_;
     const ResizeTracker& sizes_;
     WhyElected why_elected_;
@@ -182,9 +171,8 @@ private:
 };
 
 /// Tracks the component's request for a leadership transfer, which Raft::transfer_leadership()
-/// performs. The request succeeds when the target becomes the leader. It fails on timeout, when
-/// another transfer replaces it, or when this member leaves the incarnation. Each incarnation has
-/// its own instance.
+/// performs. The request succeeds when the target becomes the leader. It fails on timeout, or when
+/// another transfer replaces it. Each incarnation has its own instance.
 class LeadershipTransfer {
 public:
     explicit LeadershipTransfer(Context& context) : context_(context) {}
@@ -210,13 +198,13 @@ public:
                 "retrying");
         }
     }
-    void fail(const char* why) {
-        if (!request_) return;
-        context_.failed(*request_, ErrorCode::unknown_outcome, why);
-        request_.reset();
-    }
 
 private:
+    void fail(const char* why) {
+        if (request_)
+            context_.failed(*std::exchange(request_, {}), ErrorCode::unknown_outcome, why);
+    }
+
     Context& context_;
     std::optional<RequestId> request_;
     MemberId to_;

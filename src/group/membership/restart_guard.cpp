@@ -76,7 +76,8 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
     if (contender != nullptr) {
-        contender->heard_at = context_.now();
+        contender->heard_at = now();
+        context_.timers.arm(Timer::membership_watch, now());
         const auto introduce = [&](const auto* body) {
             if (body == nullptr || body->provenance.tokens.empty() ||
                 body->provenance.tokens.front() != from.token)

@@ -7,8 +7,6 @@
 // Invariant: for each id, this member handles the frames of one process, the *accepted* one
 // (Peers::start_of()). Any other process with that id is a *contender*. A contender takes over only
 // if its directory has recorded the accepted process's start, and that process no longer responds.
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -16,27 +14,19 @@
 #include <optional>
 #include <vector>
 
-#include "group/core/context.h"
-#include "group/core/frame_sender.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 #include "group/membership/hello_scheduler.h"
 
 namespace quorate::group {
 
-class RestartGuard {
+class RestartGuard : Services {
 public:
     using Accept = std::function<void(MemberId, base::Start)>;
 
     /// The guard calls `accept(id, start)` when it accepts a new process as the member `id`. The
     /// callback must make Peers::start_of(id) return `start`.
-    RestartGuard(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
-                 HelloScheduler& hellos, Accept accept)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          hellos_(hellos),
-          accept_(std::move(accept)) {}
+    RestartGuard(const Services& services, HelloScheduler& hellos, Accept accept)
+        : Services(services), hellos_(hellos), accept_(std::move(accept)) {}
 
     /// Returns Objection::none if the caller may handle the frame, and another objection if the
     /// caller must drop it. Returns nullopt if the guard has taken the frame, to decide later.
@@ -45,6 +35,7 @@ public:
     /// Accepts or rejects the contenders that can be decided now, and returns their buffered frames
     /// in order of arrival. The caller passes the frames to screen() again.
     std::vector<io::FrameArrived> on_turn();
+    bool has_contenders() const { return !contenders_.empty(); }
 
 private:
     struct Contender {
@@ -73,10 +64,6 @@ private:
     bool is_acceptable(const Contender& contender) const;
     void challenge(const Contender& contender);
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
-    FrameSender& sender_;
     HelloScheduler& hellos_;
     const Accept accept_;
     std::list<Contender> contenders_;

@@ -45,13 +45,11 @@ struct Defeat {
     bool is_final = false;
 };
 
-class Rivals {
+class Rivals : Services {
 public:
-    Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch,
-           const AgeTracker& ages, const ResizeTracker& sizes, const WallClocks& wall_clocks)
-        : context_(context),
-          group_(group),
-          peers_(peers),
+    Rivals(const Services& services, const QuorumWatch& watch, const AgeTracker& ages,
+           const ResizeTracker& sizes, const WallClocks& wall_clocks)
+        : Services(services),
           watch_(watch),
           ages_(ages),
           sizes_(sizes),
@@ -125,9 +123,6 @@ private:
     void report_split(IncarnationId rival);
     void show_other_leader(std::string leader);
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
     const QuorumWatch& watch_;
     const AgeTracker& ages_;
     const ResizeTracker& sizes_;

@@ -7,7 +7,7 @@
 //   fetch.take(from, piece);               // on the full member
 //
 // A donor delays a founding only after it has replied to a Hello, and only while its pieces keep
-// arriving. Frames with a read-only key never get here. Owned by a single GroupLoop.
+// arriving. Frames with a read-only key never get here.
 #pragma once
 
 #include <optional>
@@ -15,21 +15,15 @@
 
 #include "base/send_window.h"
 #include "consensus/state_parser.h"
-#include "group/lease/election_hold_off.h"
+#include "group/core/services.h"
 #include "group/membership/quorum_watch.h"
 
 namespace quorate::group {
 
-class StateFetch {
+class StateFetch : Services {
 public:
-    StateFetch(Context& context, GroupState& group, const Peers& peers, FrameSender& sender,
-               const QuorumWatch& watch, ElectionHoldOff& hold_off)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          watch_(watch),
-          hold_off_(hold_off) {}
+    StateFetch(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Returns whether this member is fetching a state. Starts a transfer if a donor offers a newer
     /// one than any heir, and cancels it if another member has begun the same.
@@ -63,12 +57,7 @@ private:
     bool finish(Download& download);
     void fail(MemberId donor, const char* why);
 
-    Context& context_;
-    GroupState& group_;
-    const Peers& peers_;
-    FrameSender& sender_;
     const QuorumWatch& watch_;
-    ElectionHoldOff& hold_off_;
     std::optional<Download> download_;
     std::set<MemberId> failed_;   ///< The donors that the next founding does not wait for again.
     std::optional<Offer> offer_;  ///< The snapshot that this donor serves.

@@ -24,6 +24,7 @@ void SuccessorWatch::on_turn() {
         successor_ = {};
     }
     if (!is_active_) return;
+    context_.timers.arm(Timer::membership_watch, now());
     const auto waits = [this](MemberId id) { return is_stopping(id) && !peers_.is_dead(id); };
     // A learner that is stopping may be promoted before it has exited, and then needs an answer.
     is_active_ = stops.includes_self || std::ranges::any_of(raft.configuration().everyone(), waits);

@@ -3,7 +3,7 @@
 // sees which voters respond and how far a learner has come.
 //
 // A *successor* is a member that is about to complete a quorum without those voters: a learner that
-// can take a vacant seat, or the other member of a pair. Owned by a single GroupLoop.
+// can take a vacant seat, or the other member of a pair.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,10 @@ namespace quorate::group {
 /// Returns how long a successor may acknowledge nothing new before a hand-over counts as stalled.
 Nanos hand_over_timeout(const Timing& timing);
 
-class SuccessorWatch {
+class SuccessorWatch : Services {
 public:
-    SuccessorWatch(Context& context, const GroupState& group, const Peers& peers,
-                   const QuorumWatch& watch)
-        : context_(context), group_(group), peers_(peers), watch_(watch) {}
+    SuccessorWatch(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Updates the result. Costs almost nothing while no voter is stopping.
     void on_turn();
@@ -46,9 +45,6 @@ private:
     bool has_failed(MemberId id) const;
     std::uint64_t measure_progress() const;
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const QuorumWatch& watch_;
     Stops stops_;
     bool is_active_ = false;  ///< false once no voter of `stops_` is left

@@ -1,5 +1,5 @@
 // Fits a member into the process's RLIMIT_MEMLOCK, RLIMIT_AS, RLIMIT_DATA and cgroups
-// (docs/decisions/037-locked-memory.md).
+// (docs/decisions/real_time.md).
 #pragma once
 
 #include <cstddef>

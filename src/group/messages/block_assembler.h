@@ -1,5 +1,4 @@
 // Reassembles the blocks of one mirror from their pieces. Several members may send at once.
-// Used only by the loop's thread.
 #pragma once
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // member's filter to publishers, and revokes the grants when its subscriptions change.
 //
 // Invariant: a request completes only after each filter that was granted before it has expired, or
-// its holder has confirmed the revocation or is dead. Used only by the loop's thread.
+// its holder has confirmed the revocation or is dead.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +10,13 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class FilterGrants {
+class FilterGrants : Services {
 public:
-    FilterGrants(Context& context, const GroupState& group, Peers& peers, FrameSender& sender)
-        : context_(context), group_(group), peers_(peers), sender_(sender) {}
+    explicit FilterGrants(const Services& services) : Services(services) {}
 
     /// Responds to a publisher's query with the present subscriptions.
     void grant(MemberId to, std::uint32_t query);
@@ -47,10 +46,6 @@ private:
     void send(Revocation& revocation);
     void complete_requests();
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
     /// When each publisher's grant of the present subscriptions expires.
     base::RecyclingMap<MemberId, Nanos> grants_;
     std::vector<Revocation> revocations_;  ///< unconfirmed, in the order of their numbers

@@ -2,7 +2,7 @@
 // messages. A receiver that learned of the successor first would drop them as a former leader's.
 //
 // Raft treats the delay as network latency. The lease has already ended, so the wait is bounded and
-// skips unresponsive receivers. Used only by the loop's thread.
+// skips unresponsive receivers.
 #pragma once
 
 #include <algorithm>
@@ -14,14 +14,10 @@
 
 namespace quorate::group {
 
-class HandOverDelay {
+class HandOverDelay : Services {
 public:
-    HandOverDelay(Context& context, const GroupState& group, const Peers& peers, Messages& messages,
-                  MessageDrain::Challenge challenge)
-        : context_(context),
-          group_(group),
-          messages_(messages),
-          drain_(context, group, peers, std::move(challenge)) {}
+    HandOverDelay(const Services& services, Messages& messages, MessageDrain::Challenge challenge)
+        : Services(services), messages_(messages), drain_(services, std::move(challenge)) {}
 
     /// Returns true if `outgoing` must not be sent yet. take_due() then returns it later.
     bool hold(const raft::Outgoing& outgoing) {
@@ -35,7 +31,7 @@ public:
         return held_.has_value();
     }
 
-    /// Returns the held message once its wait is over, otherwise nullopt. Call it in every turn.
+    /// Returns the held message once its wait is over, otherwise nullopt.
     std::optional<raft::Outgoing> take_due() {
         if (!group_.leads()) held_.reset();
         if (!held_ || !drain_.on_turn()) return std::nullopt;
@@ -46,8 +42,6 @@ public:
     bool acknowledge(MemberId from, std::uint64_t nonce) { return drain_.acknowledge(from, nonce); }
 
 private:
-    Context& context_;
-    const GroupState& group_;
     Messages& messages_;
     MessageDrain drain_;
     std::optional<raft::Outgoing> held_;

@@ -2,7 +2,6 @@
 // or a successor's heartbeat (hand_over_delay.h) could overtake them on another link.
 //
 // A Hello is queued behind the messages on each link, so its reply acknowledges them.
-// Used only by the loop's thread.
 #pragma once
 
 #include <functional>
@@ -13,12 +12,12 @@
 
 namespace quorate::group {
 
-class MessageDrain {
+class MessageDrain : Services {
 public:
     /// Requests a Hello with the given nonce, queued behind the messages to the given member.
     using Challenge = std::function<void(MemberId, std::uint64_t)>;
-    MessageDrain(Context& context, const GroupState& group, const Peers& peers, Challenge challenge)
-        : context_(context), group_(group), peers_(peers), challenge_(std::move(challenge)) {}
+    MessageDrain(const Services& services, Challenge challenge)
+        : Services(services), challenge_(std::move(challenge)) {}
 
     /// Starts waiting for an acknowledgement from each member that was recently sent a message,
     /// and has been heard since `heard_since`. Call Messages::flush() first.
@@ -35,9 +34,6 @@ public:
     bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
 
 private:
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const Challenge challenge_;
     std::vector<MemberId> pending_;
     /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.

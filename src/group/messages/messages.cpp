@@ -35,15 +35,11 @@ bool outlasts_leadership(const wire::AppMessage& message) {
 }
 }  // namespace
 
-Messages::Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-                   TakeOther take_other)
-    : context_(context),
-      group_(group),
-      peers_(peers),
-      sender_(sender),
+Messages::Messages(const Services& services, TakeOther take_other)
+    : Services(services),
       take_other_(std::move(take_other)),
-      sent_(context.options.member.peers, {}),
-      order_(context.options.member.peers, {}) {
+      sent_(context_.options.member.peers, {}),
+      order_(context_.options.member.peers, {}) {
     on_other_timing();
 }
 

@@ -1,7 +1,4 @@
-// The `messages` directory implements unreplicated messages, which members send to each other
-// directly instead of through the log.
-//
-// The class Messages sends and delivers them. Each receiver gets a sender's messages in order, and
+// Sends and delivers unreplicated messages. Each receiver gets a sender's messages in order, and
 // losses are counted. A frame from a sender that is not in the roster yet is queued for a limited
 // time (admit_waiting()). MessageOrder holds frames that arrive out of order. A published message
 // that TopicFilters excludes is neither sent to that receiver nor counted, so it is never a loss.
@@ -12,7 +9,7 @@
 //   messages.on_heartbeat();
 //
 // The messages of one loop iteration are batched into one frame per receiver, up to a size limit,
-// to amortize the cost of a frame. Used only by the loop's thread.
+// to amortize the cost of a frame.
 #pragma once
 
 #include <deque>
@@ -20,20 +17,19 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 #include "group/messages/known_leaders.h"
 #include "group/messages/message_order.h"
 #include "group/messages/topic_filters.h"
 
 namespace quorate::group {
 
-class Messages {
+class Messages : Services {
 public:
     /// Receives the messages that other classes handle: questions and answers (request_response.h),
     /// and published messages (pub_sub.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
-    Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-             TakeOther take_other);
+    Messages(const Services& services, TakeOther take_other);
 
     // ---- sending ----
     /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
@@ -137,10 +133,6 @@ private:
     void deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost = 0);
     void deliver(MemberId from, const wire::AppMessages& sent, const wire::AppMessage& message);
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    FrameSender& sender_;
     TakeOther take_other_;
     std::vector<Batch> batches_;
     std::uint64_t sequence_ = 0;

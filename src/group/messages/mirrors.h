@@ -2,8 +2,7 @@
 //
 // Receivers subscribe with a MirrorRequest, which also acknowledges blocks. A sender keeps only a
 // few blocks unacknowledged, and always sends its newest block, so no backlog builds up in a link
-// or a socket. On a slow link, a MirrorWindow divides the blocks into pieces. Used only by the
-// loop's thread.
+// or a socket. On a slow link, a MirrorWindow divides the blocks into pieces.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +12,16 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 #include "group/messages/block_assembler.h"
 #include "group/messages/mirror_window.h"
 #include "io/mirror_channel.h"
 
 namespace quorate::group {
 
-class Mirrors {
+class Mirrors : Services {
 public:
-    Mirrors(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
-            io::Mailbox& mailbox)
-        : context_(context), group_(group), peers_(peers), sender_(sender), mailbox_(mailbox) {}
+    explicit Mirrors(const Services& services) : Services(services) {}
 
     /// Sends the blocks that the component has published, and the subscriptions that are due. Call
     /// it before handling the component's requests, so that a leader's last block precedes its
@@ -32,6 +29,9 @@ public:
     void on_turn();
     /// Marks all mirrors as possibly out of date. Call it when the member stops.
     void stop();
+    /// Returns whether the component has a mirror, or had one at the last on_turn(). The order of
+    /// the tests matters, because Mailbox::mirrors() invalidates the channels in `mirrors_`.
+    bool is_in_use() const { return !mirrors_.empty() || !mailbox_.mirrors().empty(); }
     /// Returns the state of the mirrors that the lease needs. It is valid until the next on_turn()
     /// or stop().
     io::MirrorsState required_state() const;
@@ -133,11 +133,6 @@ private:
     void offer(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
                std::optional<Block>& copy);
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
-    FrameSender& sender_;
-    io::Mailbox& mailbox_;
     std::vector<OpenMirror> mirrors_;
     std::map<MemberId, MirrorWindow> windows_;  ///< All mirrors share a peer's window.
     FencingToken token_;  ///< the epoch and term in the previous iteration; zero if not joined

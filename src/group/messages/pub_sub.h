@@ -4,8 +4,6 @@
 //   news.subscribe(command);
 //   news.publish(command);            // sent to the members that may have subscribed
 //   news.arrived(from, message);
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <set>

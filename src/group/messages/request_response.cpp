@@ -14,7 +14,7 @@ void RequestResponse::ask(io::Ask& command) {
     // Register the question before sending it, because a question to this member itself is
     // delivered, and may be answered, inside send().
     asked_[number] = {command.request, command.to, until};
-    next_deadline_ = std::min(next_deadline_, until);
+    first_timeout_ = std::min(first_timeout_, until);
     if (send(command.to, wire::AppMessage::Address::question, number, std::move(command.data),
              command.leader_term)) {
         return;
@@ -80,11 +80,11 @@ void RequestResponse::answered(MemberId from, const wire::AppMessage& message) {
     RequestDone done{question->second.request, {}, 0, {}};
     done.data = message.data;
     asked_.erase(question);
-    context_.outbox.post(std::move(done));
+    context_.requests.complete(std::move(done));
 }
 
 void RequestResponse::on_heartbeat() {
-    next_deadline_ = base::never;
+    first_timeout_ = base::never;
     for (auto next = asked_.begin(); next != asked_.end();) {
         const auto each = next++;
         const Asked& asked = each->second;
@@ -95,19 +95,17 @@ void RequestResponse::on_heartbeat() {
         } else if (asked.until <= context_.now()) {
             context_.failed(asked.request, ErrorCode::timeout, "timed out waiting for the answer");
         } else {
-            next_deadline_ = std::min(next_deadline_, asked.until);
+            first_timeout_ = std::min(first_timeout_, asked.until);
             continue;
         }
         asked_.erase(each);
     }
 }
 
-void RequestResponse::end_all(ErrorCode code, const std::string& why) {
-    for (const auto& [number, asked] : std::exchange(asked_, {})) {
-        context_.failed(asked.request, code, why);
-    }
+void RequestResponse::forget_all() {
+    asked_.clear();
     waiting_.clear();
-    next_deadline_ = base::never;
+    first_timeout_ = base::never;
 }
 
 }  // namespace quorate::group

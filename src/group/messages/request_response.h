@@ -4,8 +4,6 @@
 //   questions.ask(command);              // completes with the answer, or times out
 //   questions.answer(command);
 //   questions.arrived(from, message);    // a question, or an answer
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -32,10 +30,13 @@ public:
     // ---- timeouts ----
     /// Fails the questions that have timed out or whose receiver has left the group.
     void on_heartbeat();
-    /// Fails all outstanding questions and forgets all received questions. Call when this member
-    /// leaves or takes a new id.
-    void end_all(ErrorCode code, const std::string& why);
-    Nanos next_deadline() const { return next_deadline_; }
+    /// Calls on_heartbeat() if a question may have timed out, and arms Timer::questions.
+    void on_turn() {
+        if (context_.now() >= first_timeout_) on_heartbeat();
+        context_.timers.arm(Timer::questions, first_timeout_);
+    }
+    /// Forgets the sent and the received questions. Call it when the incarnation ends.
+    void forget_all();
 
 private:
     void asked(MemberId from, const wire::AppMessage& message);
@@ -63,7 +64,7 @@ private:
     Messages& messages_;
     std::map<std::uint32_t, Asked> asked_;
     std::uint32_t last_number_ = 0;
-    Nanos next_deadline_ = base::never;
+    Nanos first_timeout_ = base::never;
     std::deque<Waiting> waiting_;  ///< The received questions that await an answer, oldest first.
 };
 

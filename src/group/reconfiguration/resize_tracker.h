@@ -4,8 +4,6 @@
 // Once a larger size may have taken effect, a member must not found an incarnation with the old
 // size. A founding needs a majority of the size, and a majority of the old size need not overlap a
 // majority of the larger size. Two incarnations could thus be active at once.
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <optional>

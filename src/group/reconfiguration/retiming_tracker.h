@@ -6,17 +6,13 @@
 //   timings.follow(index);  // after a Retime is applied or a snapshot is installed
 //   timings.consider(from, reply, is_joining);  // outside an incarnation, for each valid reply
 //   if (auto finish = timings.finish()) propose(*finish);
-//
-// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <utility>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "group/lease/election_hold_off.h"
+#include "group/core/services.h"
 #include "wire/frame.h"
 
 namespace quorate::group {
@@ -28,12 +24,11 @@ GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::
 /// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
 
-class RetimingTracker {
+class RetimingTracker : Services {
 public:
     /// `changed` is called after context.timing() has changed.
-    RetimingTracker(Context& context, const GroupState& group, ElectionHoldOff& hold_off,
-                    std::function<void()> changed)
-        : context_(context), group_(group), hold_off_(hold_off), changed_(std::move(changed)) {}
+    RetimingTracker(const Services& services, std::function<void()> changed)
+        : Services(services), changed_(std::move(changed)) {}
 
     /// Begins the startup wait: for election_min, this member grants no vote and no lease. Before a
     /// restart, it may have granted a leader a lease that has not expired yet. If
@@ -75,9 +70,6 @@ private:
     void expect_leases_of(Nanos longest);
     Nanos longest_in_log() const;
 
-    Context& context_;
-    const GroupState& group_;
-    ElectionHoldOff& hold_off_;
     const std::function<void()> changed_;
     Nanos started_at_{};  ///< The time when this member started (Moment::raw).
     /// The leader's wait for old leases to expire after the Retime at index `since`.

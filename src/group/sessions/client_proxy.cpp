@@ -147,6 +147,7 @@ bool ClientProxy::refused(std::uint64_t request) {
     const auto found = queues_.find(key);
     if (found != queues_.end()) send_again(key, found->second);
     send_at_ = std::max(send_at_, context_.now() + context_.timing().heartbeat / 4);
+    context_.timers.arm(Timer::client_requests, send_at_);
     return true;
 }
 
@@ -157,7 +158,7 @@ void ClientProxy::kept(const wire::ClientsKept& kept) {
     news_.kept.push_back({kept.asked, kept.sessions});
 }
 
-// ---- called in every loop iteration ----
+// ---- sending ----
 
 void ClientProxy::has_more(std::uint64_t key, RequestQueue& queue) {
     if (!std::exchange(queue.is_unsent, true)) unsent_.push_back(key);
@@ -202,6 +203,9 @@ void ClientProxy::on_turn() {
     notice_losses();
     if (context_.now() >= send_at_) send();
     send_keepalives();
+    if (!unsent_.empty()) context_.timers.arm(Timer::client_requests, send_at_);
+    if (!queues_.empty()) context_.timers.arm(Timer::client_requests, next_check_at_);
+    if (!unconfirmed_.empty()) context_.timers.arm(Timer::client_requests, ask_again_at_);
 }
 
 void ClientProxy::send() {
@@ -276,15 +280,6 @@ void ClientProxy::publish() {
     if (news_.empty() && news_.changed_at == changed_at_) return;
     changed_at_ = news_.changed_at;
     mailbox_.tell_clients(std::exchange(news_, {}), shown_);
-}
-
-Nanos ClientProxy::next_deadline() const {
-    Nanos next = base::never;
-    if (!serves_ || !leader_) return next;
-    if (!unsent_.empty()) next = std::min(next, send_at_);
-    if (!queues_.empty()) next = std::min(next, next_check_at_);
-    if (!unconfirmed_.empty()) next = std::min(next, ask_again_at_);
-    return next;
 }
 
 }  // namespace quorate::group

@@ -3,7 +3,7 @@
 // all registry changes back to the server that holds the client connections (io/clients.h).
 //
 //   proxy.asked(requests);   // requests from the server
-//   proxy.on_turn();         // in every loop iteration
+//   proxy.on_turn();         // proposes them
 //   proxy.publish();         // at the end of the iteration
 //
 // The state machine applies each client request once and in order (consensus/clients.h), so after a
@@ -11,7 +11,7 @@
 // are also resent until the leader confirms them. A command that would be dropped on every attempt
 // must never be proposed, because it would block its session forever.
 //
-// Used only by the loop's thread. Does nothing until the first call to asked().
+// Does nothing until the first call to asked().
 #pragma once
 
 #include <cstdint>
@@ -22,13 +22,12 @@
 #include <unordered_set>
 #include <vector>
 
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 #include "io/clients.h"
-#include "io/mailbox.h"
 
 namespace quorate::group {
 
-class ClientProxy {
+class ClientProxy : Services {
 public:
     /// Appends a command to the log or forwards it to the leader. Returns false if there is no
     /// capacity for it now.
@@ -36,14 +35,8 @@ public:
     /// Handles a keepalive request locally, when this member is the leader.
     using Keep = std::function<void(const wire::KeepClients& ask)>;
 
-    ClientProxy(Context& context, const GroupState& group, FrameSender& sender,
-                io::Mailbox& mailbox, Propose propose, Keep keep)
-        : context_(context),
-          group_(group),
-          sender_(sender),
-          mailbox_(mailbox),
-          propose_(std::move(propose)),
-          keep_(std::move(keep)) {}
+    ClientProxy(const Services& services, Propose propose, Keep keep)
+        : Services(services), propose_(std::move(propose)), keep_(std::move(keep)) {}
 
     void asked(io::ClientRequests& requests);
     /// Discards all pending requests and has the server resynchronise. Call when the state machine
@@ -62,7 +55,6 @@ public:
 
     void on_turn();
     void publish();
-    Nanos next_deadline() const;
 
 private:
     /// The queue of unapplied commands of one session, or a single pending OpenClient.
@@ -95,10 +87,6 @@ private:
     void send_keepalives();
     void disconnect(std::uint64_t session, std::uint64_t link, bool is_over);
 
-    Context& context_;
-    const GroupState& group_;
-    FrameSender& sender_;
-    io::Mailbox& mailbox_;
     const Propose propose_;
     const Keep keep_;
     bool serves_ = false;

@@ -60,6 +60,7 @@ void ClientSessionManager::on_turn() {
         term_ = 0;
         heard_.clear();
         due_.clear();
+        if (group_.leads()) context_.timers.arm(Timer::session_watch, context_.now());
         return;
     }
     const Nanos now = context_.time.raw;
@@ -73,7 +74,7 @@ void ClientSessionManager::on_turn() {
     }
     for (std::size_t i = 0; i < ended_at_once && !due_.empty(); ++i) {
         const auto [at, session] = *due_.begin();
-        if (at > now) return;
+        if (at > now) break;
         due_.erase(due_.begin());
         const consensus::Client* client = clients.find(session);
         if (client == nullptr) {
@@ -86,11 +87,8 @@ void ClientSessionManager::on_turn() {
         }
         due_.emplace(ends <= now ? now + until_it_is_ended : ends, session);
     }
-}
-
-Nanos ClientSessionManager::next_deadline() const {
-    if (due_.empty()) return base::never;
-    return context_.now() + std::max(due_.begin()->first - context_.time.raw, Nanos{0});
+    if (due_.empty()) return;
+    context_.arm_unslewed(Timer::client_sessions, Timer::session_watch, due_.begin()->first - now);
 }
 
 }  // namespace quorate::group

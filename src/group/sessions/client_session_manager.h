@@ -22,9 +22,7 @@ namespace quorate::group {
 
 class ClientSessionManager {
 public:
-    using Propose = std::function<void(const consensus::Command& command)>;
-
-    ClientSessionManager(const Context& context, const GroupState& group, Propose propose)
+    ClientSessionManager(Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
     /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt unless
@@ -33,9 +31,8 @@ public:
     std::optional<wire::ClientsKept> asked(const wire::KeepClients& ask, raft::Term applied);
     /// Restarts the timeout of a session that was just opened or resumed.
     void opened(std::uint64_t session);
-    /// On the leader, proposes CloseClient for expired sessions. Call in every loop iteration.
+    /// On the leader, proposes CloseClient for expired sessions.
     void on_turn();
-    Nanos next_deadline() const;
 
 private:
     bool may_count() const;
@@ -43,7 +40,7 @@ private:
     /// Returns the time from a client's last keepalive until its session is closed.
     Nanos ends_after(const consensus::Client& client) const;
 
-    const Context& context_;
+    Context& context_;
     const GroupState& group_;
     const Propose propose_;
     /// The term in which this member started the session timers as leader. It is 0 if this member

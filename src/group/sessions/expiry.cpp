@@ -39,14 +39,10 @@ void Expiry::on_turn() {
     while (!proposed_.empty() && proposed_.begin()->first <= now) propose_first_of(proposed_);
     while (proposed_.size() < batch_size && !running_.empty() && running_.begin()->first <= now)
         propose_first_of(running_);
-}
-
-Nanos Expiry::next_deadline() const {
-    if (!seen_) return base::never;
-    if (next_inherited_ || has_unread_changes()) return context_.now();
-    const Nanos repeat_at = proposed_.empty() ? base::never : proposed_.begin()->first;
-    if (running_.empty() || proposed_.size() >= batch_size) return repeat_at;
-    return std::min(repeat_at, running_.begin()->first);
+    if (next_inherited_) context_.timers.arm(Timer::node_expiry, now);
+    if (!proposed_.empty()) context_.timers.arm(Timer::node_expiry, proposed_.begin()->first);
+    if (proposed_.size() < batch_size && !running_.empty())
+        context_.timers.arm(Timer::node_expiry, running_.begin()->first);
 }
 
 bool Expiry::has_unread_changes() const {
@@ -66,7 +62,7 @@ void Expiry::read_inherited_nodes() {
 void Expiry::update_timer(std::string_view path, const registry::Node* node, Nanos since) {
     const Nanos timeout = node != nullptr ? timeout_of(*node) : base::never;
     if (const auto known = timers_.find(path); known != timers_.end()) {
-        const Timer& timer = known->second;
+        const NodeTimer& timer = known->second;
         if (timeout != base::never && timer.changed_at == node->changed_at &&
             timer.children_at == node->children_at)
             return;
@@ -75,7 +71,7 @@ void Expiry::update_timer(std::string_view path, const registry::Node* node, Nan
     }
     if (timeout == base::never) return;
     auto& [key, timer] =
-        *timers_.emplace(path, Timer{node->changed_at, node->children_at, &running_}).first;
+        *timers_.emplace(path, NodeTimer{node->changed_at, node->children_at, &running_}).first;
     timer.deadline = running_.emplace(since + timeout, key);
 }
 
@@ -94,7 +90,7 @@ Nanos Expiry::timeout_of(const registry::Node& node) const {
 void Expiry::propose_first_of(Deadlines& list) {
     const std::string_view path = list.begin()->second;
     list.erase(list.begin());
-    Timer& timer = timers_.find(path)->second;
+    NodeTimer& timer = timers_.find(path)->second;
     timer.list = &proposed_;
     timer.deadline = proposed_.emplace(context_.now() + context_.timing().heartbeat, path);
     propose_(consensus::Expire{std::string(path), timer.changed_at, timer.children_at});

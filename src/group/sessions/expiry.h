@@ -22,24 +22,21 @@ namespace quorate::group {
 
 class Expiry {
 public:
-    using Propose = std::function<void(const consensus::Command& command)>;
-
     /// The most nodes that a new leader reads in one loop iteration, and the most removals that may
     /// be unapplied. So neither the loop nor the log is blocked by a large registry.
     static constexpr std::size_t batch_size = 256;
 
-    Expiry(const Context& context, const GroupState& group, Propose propose)
+    Expiry(Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// On the leader, updates the timers and proposes the removal of the expired nodes. Call it in
-    /// every loop iteration.
+    /// On the leader, updates the timers and proposes the removal of the expired nodes. Call it
+    /// after each change of the registry.
     void on_turn();
-    Nanos next_deadline() const;
 
 private:
     /// Paths by deadline. They point into the keys of `timers_`.
     using Deadlines = std::multimap<Nanos, std::string_view>;
-    struct Timer {
+    struct NodeTimer {
         std::uint64_t changed_at = 0;
         std::uint64_t children_at = 0;
         Deadlines* list = nullptr;  ///< `running_` or `proposed_`
@@ -54,7 +51,7 @@ private:
     Nanos timeout_of(const registry::Node& node) const;
     void propose_first_of(Deadlines& list);
 
-    const Context& context_;
+    Context& context_;
     const GroupState& group_;
     const Propose propose_;
     /// The tree that the timers reflect. It is empty unless this member leads.
@@ -62,7 +59,7 @@ private:
     Nanos leads_since_{};
     /// The path at which a new leader continues to read the nodes that it has inherited.
     std::optional<std::string> next_inherited_;
-    std::map<std::string, Timer, std::less<>> timers_;
+    std::map<std::string, NodeTimer, std::less<>> timers_;
     Deadlines running_;   ///< by the time of expiry
     Deadlines proposed_;  ///< by the time at which the proposal is repeated, as it may be lost
 };

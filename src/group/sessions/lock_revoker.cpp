@@ -12,9 +12,8 @@ namespace {
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 
-LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
-                         Propose propose)
-    : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
+LockRevoker::LockRevoker(const Services& services, Propose propose)
+    : Services(services), propose_(std::move(propose)) {
     // The component treats all lock tokens up to the published value as revoked. Reset that value
     // to 0, because this incarnation's tokens may be lower than the previous incarnation's.
     mailbox_.publish_revoked_locks(0);
@@ -43,7 +42,7 @@ void LockRevoker::on_turn(bool hung) {
         check_at_ = context_.now();
         retry_delay_ = {};
     }
-    if (context_.now() < check_at_) return;
+    if (now() < check_at_) return context_.timers.arm(Timer::session_watch, check_at_);
     if (remove_revoked()) {
         // Retry, because a proposal can be lost. Back off, because an access list may forbid the
         // removal permanently.
@@ -53,6 +52,7 @@ void LockRevoker::on_turn(bool hung) {
     } else if (!hung) {
         check_at_ = base::never;
     }
+    context_.timers.arm(Timer::session_watch, check_at_);
 }
 
 bool LockRevoker::remove_revoked() {

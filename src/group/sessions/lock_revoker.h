@@ -8,37 +8,32 @@
 // It also revokes the existing locks when the group raises the epoch of its fencing tokens
 // (consensus::RaiseEpoch). Their holders must acquire them again, and so get the higher tokens.
 //
-// Each incarnation has its own instance. Used only by the loop's thread.
+// Each incarnation has its own instance.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <vector>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class LockRevoker {
+class LockRevoker : Services {
 public:
-    using Propose = std::function<void(consensus::Command)>;
-    LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox, Propose propose);
+    LockRevoker(const Services& services, Propose propose);
 
     /// If `change` creates a lock node, remembers the access control identities that `change`
     /// carries. To revoke the lock, the revoker must remove that node, and the parent node's access
     /// list may allow the removal only to those identities.
     void note_identities(const io::SendTransaction& change);
-    /// Call in every loop iteration. `hung` is whether the component is unresponsive now.
+    /// `hung` is whether the component is unresponsive now.
     void on_turn(bool hung);
 
 private:
     /// Proposes the removal of each revoked lock node. Returns false if there is none.
     bool remove_revoked();
 
-    Context& context_;
-    const GroupState& group_;
-    io::Mailbox& mailbox_;
     const Propose propose_;
     std::vector<std::string> identities_;  ///< The most recently used identity is last.
     bool hung_ = false;

@@ -16,12 +16,19 @@ void SessionLease::on_turn() {
         session_ = session;
     }
     if (until_ != base::long_ago && until_ <= context_.time.elapsed) confirm(base::long_ago);
-    const bool wanted = session != 0 && group_.machine->registry().locks().contains(session);
-    if (!wanted) {
+    if (session == 0 || !group_.machine->registry().locks().contains(session)) {
         ask_at_ = base::never;
-        return;
+    } else if (ask_at_ == base::never || now() >= ask_at_) {
+        renew();
     }
-    if (ask_at_ != base::never && context_.now() < ask_at_) return;
+    context_.timers.arm(Timer::session_lease, ask_at_);
+    // Wake at the expiry too, to notify the component promptly.
+    if (until_ != base::long_ago)
+        context_.arm_unslewed(Timer::session_lease, Timer::session_watch,
+                              until_ - context_.time.elapsed);
+}
+
+void SessionLease::renew() {
     // A session lease ends with the leader's lease, which has only election_min minus one heartbeat
     // left just before a heartbeat. Renew three times within that span, so that the session lease
     // survives a lost request or response.
@@ -69,14 +76,6 @@ void SessionLease::show(std::uint64_t session, Nanos until) {
     mailbox_.publish_session(session, until);
 }
 
-/// Returns the time of the next renewal or the lease's expiry, whichever is earlier. Waking at the
-/// expiry lets on_turn() notify the component promptly.
-Nanos SessionLease::next_deadline() const {
-    const Nanos end =
-        until_ == base::long_ago ? base::never : context_.now() + (until_ - context_.time.elapsed);
-    return std::min(ask_at_, end);
-}
-
 // ---- the leader's side ----
 
 Nanos MemberSessionManager::max_lease_duration(Nanos at_least) const {
@@ -105,7 +104,6 @@ void MemberSessionManager::asked(MemberId member, const wire::KeepSession& ask,
 }
 
 void MemberSessionManager::on_turn() {
-    next_check_at_ = base::never;
     if (!group_.leads()) {
         confirmed_.clear();
         ending_.clear();
@@ -120,8 +118,8 @@ void MemberSessionManager::on_turn() {
     const std::set<std::uint64_t>& orphaned = group_.machine->orphaned_locks();
     std::erase_if(ending_, [&](const auto& each) { return !orphaned.contains(each.first); });
     if (orphaned.empty()) return;
-    next_check_at_ = context_.now() + context_.timing().heartbeat;
-    if (now >= group_.raft->lease_until()) return;
+    if (now >= group_.raft->lease_until())
+        return context_.timers.arm(Timer::session_watch, context_.now());
     const Nanos former_end = leads_since_ + max_lease_duration();
     for (const std::uint64_t session : orphaned) {
         const auto confirmed = confirmed_.find(session);
@@ -135,9 +133,9 @@ void MemberSessionManager::on_turn() {
                 again_at = context_.now() + context_.timing().heartbeat;
                 propose_(consensus::EndLocks{session});
             }
-            next_check_at_ = std::min(next_check_at_, again_at);
+            context_.timers.arm(Timer::orphaned_locks, again_at);
         } else {
-            next_check_at_ = std::min(next_check_at_, context_.now() + (end - now));
+            context_.arm_unslewed(Timer::orphaned_locks, Timer::session_watch, end - now);
         }
     }
 }

@@ -1,6 +1,3 @@
-// The `sessions` directory tracks how long the owners of ephemeral nodes and locks stay alive, and
-// when nodes expire. The registry itself is changed in src/consensus.
-//
 // This file implements the leases on members' sessions. A member's registry locks belong to its
 // session, and no other member can acquire them while the session's lease is valid.
 //
@@ -15,10 +12,7 @@
 #include <functional>
 #include <map>
 
-#include "group/core/context.h"
-#include "group/core/frame_sender.h"
-#include "group/core/group_state.h"
-#include "io/mailbox.h"
+#include "group/core/services.h"
 #include "wire/frame.h"
 
 namespace quorate::group {
@@ -26,14 +20,13 @@ namespace quorate::group {
 /// This member's lease on its session. The lease is measured from when this member sent the renewal
 /// request, so it expires here before it expires on the leader. Each incarnation has its own
 /// instance.
-class SessionLease {
+class SessionLease : Services {
 public:
     /// Sends a renewal request to the leader, which may be this member.
     using AskLeader = std::function<void(const wire::KeepSession&)>;
 
-    SessionLease(Context& context, const GroupState& group, io::Mailbox& mailbox,
-                 AskLeader ask_leader)
-        : context_(context), group_(group), mailbox_(mailbox), ask_leader_(std::move(ask_leader)) {}
+    SessionLease(const Services& services, AskLeader ask_leader)
+        : Services(services), ask_leader_(std::move(ask_leader)) {}
 
     void on_turn();
     void publish();
@@ -41,15 +34,12 @@ public:
     bool is_published() const { return shown_ != 0; }
     void answered(const wire::SessionKept& kept);
     void withdraw();
-    Nanos next_deadline() const;
 
 private:
+    void renew();
     void confirm(Nanos until);
     void show(std::uint64_t session, Nanos until);
 
-    Context& context_;
-    const GroupState& group_;
-    io::Mailbox& mailbox_;
     const AskLeader ask_leader_;
     /// This member's session id, or 0 if it has not joined, is leaving, or has just withdrawn the
     /// lease.
@@ -75,36 +65,27 @@ private:
 ///
 /// Every member has an instance, because any member may become the leader. It lives as long as the
 /// incarnation.
-class MemberSessionManager {
+class MemberSessionManager : Services {
 public:
-    using Propose = std::function<void(const consensus::Command& command)>;
-
-    MemberSessionManager(const Context& context, const GroupState& group, FrameSender& sender,
-                         SessionLease& own, Propose propose)
-        : context_(context),
-          group_(group),
-          sender_(sender),
+    MemberSessionManager(const Services& services, SessionLease& own, Propose propose)
+        : Services(services),
           own_(own),
           propose_(std::move(propose)),
-          former_end_(context.time.elapsed + max_lease_duration(context.retimed.configured_lease)) {
-    }
+          former_end_(context_.time.elapsed +
+                      max_lease_duration(context_.retimed.configured_lease)) {}
 
     /// Grants `member` a lease on its session if possible. Otherwise sends no response, and the
     /// member retries. `applied` is the term of the last applied entry.
     void asked(MemberId member, const wire::KeepSession& ask, raft::Term applied);
     /// On the leader, proposes EndLocks to release the locks of each ended session whose lease has
-    /// expired. Call in every loop iteration.
+    /// expired.
     void on_turn();
-    Nanos next_deadline() const { return next_check_at_; }
 
 private:
     /// Returns the longest duration that a lease may have under the current or the previous timing
     /// (or `at_least`, if greater), plus a margin for clock drift.
     Nanos max_lease_duration(Nanos at_least = {}) const;
 
-    const Context& context_;
-    const GroupState& group_;
-    FrameSender& sender_;
     SessionLease& own_;  ///< The lease of this member's own session.
     const Propose propose_;
     /// The time by which all leases of earlier incarnations have expired (Moment::elapsed).
@@ -115,8 +96,6 @@ private:
     std::map<std::uint64_t, Nanos> ending_;
     raft::Term term_ = 0;  ///< The term in which this member leads or last led.
     Nanos leads_since_{};  ///< The start of that leadership (Moment::elapsed).
-    /// The time at which on_turn() must run next (CLOCK_MONOTONIC).
-    Nanos next_check_at_ = base::never;
 };
 
 }  // namespace quorate::group

@@ -11,19 +11,12 @@ namespace {
 constexpr Nanos drop_log_pause = std::chrono::seconds(1);
 }
 
-DiagnosticsCollector::DiagnosticsCollector(Context& context, const GroupState& group, Peers& peers,
-                                           const FrameSender& sender,
-                                           const io::Transport& transport,
+DiagnosticsCollector::DiagnosticsCollector(const Services& services,
                                            const FailureDetector& failure_detector,
-                                           const QuorumWatch& watch, io::Mailbox& mailbox)
-    : context_(context),
-      group_(group),
-      peers_(peers),
-      sender_(sender),
-      transport_(transport),
+                                           const QuorumWatch& watch)
+    : Services(services),
       failure_detector_(failure_detector),
       watch_(watch),
-      mailbox_(mailbox),
       elections_({.name_of = [this](MemberId id) { return sender_.name_of(id); },
                   .realtime = [this] { return context_.clock.realtime(); }}) {}
 

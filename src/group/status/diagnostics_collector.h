@@ -1,8 +1,6 @@
 // Collects a member's election history and metrics, and logs related messages. These diagnostics do
 // not affect the member's behaviour. The member's status is published separately
 // (status_publisher.h).
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <array>
@@ -10,18 +8,16 @@
 #include <vector>
 
 #include "group/budget/status.h"
+#include "group/core/services.h"
 #include "group/membership/quorum_watch.h"
 #include "group/status/election_recorder.h"
-#include "io/mailbox.h"
 
 namespace quorate::group {
 
-class DiagnosticsCollector {
+class DiagnosticsCollector : Services {
 public:
-    DiagnosticsCollector(Context& context, const GroupState& group, Peers& peers,
-                         const FrameSender& sender, const io::Transport& transport,
-                         const FailureDetector& failure_detector, const QuorumWatch& watch,
-                         io::Mailbox& mailbox);
+    DiagnosticsCollector(const Services& services, const FailureDetector& failure_detector,
+                         const QuorumWatch& watch);
 
     /// Records an incoming Raft message in the election history and the metrics. Call before Raft
     /// processes the message, so that it is recorded before the state change that it causes.
@@ -48,14 +44,8 @@ private:
     void log_trouble();
     void log_drops();
 
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    const FrameSender& sender_;
-    const io::Transport& transport_;
     const FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
-    io::Mailbox& mailbox_;
     ElectionRecorder elections_;
     budget::BudgetFinder budgets_;
     /// The last log index after the previous Raft step. measure_proposals() resumes after it.

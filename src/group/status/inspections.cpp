@@ -127,12 +127,6 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question,
     on_turn();
 }
 
-Nanos Inspections::next_deadline() const {
-    Nanos next = waiting_.empty() ? base::never : free_at_;
-    for (const auto& [nonce, each] : syncing_) next = std::min(next, each.sync_until);
-    return next;
-}
-
 void Inspections::on_turn() {
     for (auto next = syncing_.begin(); next != syncing_.end();) {
         const auto each = next++;
@@ -147,6 +141,9 @@ void Inspections::on_turn() {
         free_at_ += share * (per_answer + next.bytes / 1024 * per_kilobyte);
         take_up(std::move(next));
     }
+    Nanos next = waiting_.empty() ? base::never : free_at_;
+    for (const auto& [nonce, each] : syncing_) next = std::min(next, each.sync_until);
+    context_.timers.set(Timer::inspections, next);
 }
 
 void Inspections::take_up(Waiting next) {
@@ -248,6 +245,7 @@ void Inspections::requeue(std::uint64_t nonce, IncarnationId synced_in) {
     if (found.empty()) return;
     found.mapped().synced_in = synced_in;
     waiting_.push_back(std::move(found.mapped()));
+    context_.timers.arm(Timer::inspections, free_at_);
 }
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,

@@ -2,8 +2,6 @@
 // member's local state. Requests are served in arrival order, and rate-limited so that they take a
 // bounded share of the loop's time. A request can also change the registry; this member then
 // proposes the change as its own. A linearizable read of the registry first waits for a sync.
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <deque>
@@ -13,7 +11,7 @@
 #include <string>
 
 #include "base/send_window.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 #include "group/log/proposer.h"
 #include "group/membership/lone_founding.h"
 #include "group/status/election_recorder.h"
@@ -22,18 +20,15 @@
 
 namespace quorate::group {
 
-class Inspections {
+class Inspections : Services {
 public:
     /// Calls Syncs::ask_for_client(). It is used only while this member is in an incarnation.
     using Sync = std::function<void(Nanos deadline, std::function<void()> on_synced)>;
 
-    Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
-                LoneFounding& lone_founding, const ElectionRecorder& elections,
-                const RecentPolls& polls, const MissingMembers& missing, Sync sync,
-                std::function<GroupStatus()> status)
-        : context_(context),
-          group_(group),
-          sender_(sender),
+    Inspections(const Services& services, Proposer& proposer, LoneFounding& lone_founding,
+                const ElectionRecorder& elections, const RecentPolls& polls,
+                const MissingMembers& missing, Sync sync, std::function<GroupStatus()> status)
+        : Services(services),
           proposer_(proposer),
           lone_founding_(lone_founding),
           elections_(elections),
@@ -47,9 +42,6 @@ public:
     void exempt_own_host() { exempts_own_host_ = true; }
     /// Serves as many queued requests as the rate limit allows.
     void on_turn();
-    /// Returns the time at which the next queued request may be served or a read times out, or
-    /// base::never if there is no request.
-    Nanos next_deadline() const;
     /// Sends the result of a registry change to the client that requested it. `visit` is the nonce
     /// of the request.
     void changed(std::uint64_t visit, RequestDone done);
@@ -104,9 +96,6 @@ private:
     void transfer(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
     void change(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
 
-    Context& context_;
-    const GroupState& group_;
-    FrameSender& sender_;
     Proposer& proposer_;
     LoneFounding& lone_founding_;
     const ElectionRecorder& elections_;

@@ -12,7 +12,7 @@ void KeyComparison::on_heartbeat() {
     std::vector<std::string> names;
     std::vector<MemberId> due;
     for (const MemberRecord& member : group_.roster()) {
-        if (!monitors_(member.id)) continue;
+        if (!links_.measures(member.id)) continue;
         const Peer* peer = peers_.find(member.id);
         const bool differs =
             peer != nullptr && peer->keys_digest != 0 && peer->keys_digest != digest;

@@ -7,35 +7,21 @@
 
 #include <functional>
 
-#include "group/core/frame_sender.h"
+#include "group/membership/links.h"
 
 namespace quorate::group {
 
-class KeyComparison {
+class KeyComparison : Services {
 public:
-    /// `monitors` returns whether this member keeps a link to a live peer. In a large group, only
-    /// the leader does so for all.
-    KeyComparison(Context& context, const GroupState& group, Peers& peers,
-                  const FrameSender& sender, const io::Transport& transport,
-                  std::function<bool(MemberId)> monitors)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          transport_(transport),
-          monitors_(std::move(monitors)) {}
+    KeyComparison(const Services& services, const Links& links)
+        : Services(services), links_(links) {}
 
     /// Updates differing() and schedules Hellos, at most once a second.
     void on_heartbeat();
     const std::vector<std::string>& differing() const { return differing_; }
 
 private:
-    Context& context_;
-    const GroupState& group_;
-    Peers& peers_;
-    const FrameSender& sender_;
-    const io::Transport& transport_;
-    const std::function<bool(MemberId)> monitors_;
+    const Links& links_;  ///< In a large group, only the leader keeps links to all peers.
     std::vector<std::string> differing_;
     std::uint64_t digest_ = 0;
     Nanos changed_at_{};  ///< when this object first saw `digest_`

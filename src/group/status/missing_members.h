@@ -1,7 +1,5 @@
 // Remembers the members that have left the group, and the peers that it refuses for their spec, so
 // that a status can name them. The group itself stores only its size and its present members.
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +12,10 @@
 
 namespace quorate::group {
 
-class MissingMembers {
+class MissingMembers : Services {
 public:
-    MissingMembers(const Context& context, const GroupState& group, const Peers& peers,
-                   const QuorumWatch& watch)
-        : context_(context), group_(group), peers_(peers), watch_(watch) {}
+    MissingMembers(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Compares the spec in a Hello or HelloReply of the peer `id` with this member's.
     void compare(MemberId id, const wire::Introduction& peer, const wire::Standing& standing,
@@ -50,9 +47,6 @@ private:
     GroupSpec required_spec() const;
     Known& remember(const std::string& name, const std::string& endpoint);
 
-    const Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const QuorumWatch& watch_;
     std::map<Key, Known, KeyOrder> known_;  ///< Has neither observers nor this member.
 };

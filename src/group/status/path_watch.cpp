@@ -54,7 +54,7 @@ void PathWatch::list_paths(std::vector<PathStatus>& paths) const {
     std::size_t count = 0;
     for (const MemberRecord& member : group_.roster()) {
         const std::string& endpoint = sender_.endpoint_of(member.id);
-        if (endpoint.empty() || !is_measured_(member.id)) continue;
+        if (endpoint.empty() || !links_.measures(member.id)) continue;
         const io::MeasuredPath unmeasured{endpoint};
         const std::span<const io::MeasuredPath> measured = transport_.paths(endpoint);
         for (const io::MeasuredPath& each :

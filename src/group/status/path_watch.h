@@ -1,7 +1,7 @@
 // Copies the transport's measurements of the network paths into the member's metrics, which status
 // responses also use. Logs a change of a path's state if the new state persists.
 //
-// Used only by the loop's thread. Does not allocate while the roster stays the same.
+// Does not allocate while the roster stays the same.
 #pragma once
 
 #include <functional>
@@ -10,20 +10,13 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/frame_sender.h"
+#include "group/membership/links.h"
 
 namespace quorate::group {
 
-class PathWatch {
+class PathWatch : Services {
 public:
-    /// `is_measured` returns whether the transport measures the paths to a roster member.
-    PathWatch(Context& context, const GroupState& group, const FrameSender& sender,
-              const io::Transport& transport, std::function<bool(MemberId)> is_measured)
-        : context_(context),
-          group_(group),
-          sender_(sender),
-          transport_(transport),
-          is_measured_(std::move(is_measured)) {}
+    PathWatch(const Services& services, const Links& links) : Services(services), links_(links) {}
 
     /// Refreshes GroupMetrics::paths and GroupMetrics::datagram_problem, if that is due.
     void on_heartbeat();
@@ -42,11 +35,7 @@ private:
     void list_paths(std::vector<PathStatus>& paths) const;
     void log_changes(const std::vector<PathStatus>& paths);
 
-    Context& context_;
-    const GroupState& group_;
-    const FrameSender& sender_;
-    const io::Transport& transport_;
-    std::function<bool(MemberId)> is_measured_;
+    const Links& links_;
     Nanos refresh_at_ = base::long_ago;
     std::size_t roster_size_ = 0;
     std::map<std::string, History> histories_;  ///< by endpoint

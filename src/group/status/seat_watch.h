@@ -2,8 +2,6 @@
 // are reported to the component. The leader also sends them to its followers, which hear only from
 // the leader. When the information is incomplete, the reported failure tolerance errs on the low
 // side.
-//
-// Used only by the loop's thread.
 #pragma once
 
 #include <functional>
@@ -22,15 +20,11 @@ namespace quorate::group {
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive);
 
-class SeatWatch {
+class SeatWatch : Services {
 public:
-    SeatWatch(Context& context, const GroupState& group, const Peers& peers,
-              const FailureDetector& failure_detector, const QuorumWatch& watch)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          failure_detector_(failure_detector),
-          watch_(watch) {}
+    SeatWatch(const Services& services, const FailureDetector& failure_detector,
+              const QuorumWatch& watch)
+        : Services(services), failure_detector_(failure_detector), watch_(watch) {}
 
     /// Recounts the voters. Posts a Seats event if this member has joined and the counts have
     /// changed. Call whenever the status may have changed.
@@ -49,9 +43,6 @@ private:
     raft::Backing reported_by_leader();
     bool answers(MemberId id, bool judges) const;
 
-    Context& context_;
-    const GroupState& group_;
-    const Peers& peers_;
     const FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     /// The log index of the configuration that this member used when it last counted the voters as

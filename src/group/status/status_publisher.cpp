@@ -55,46 +55,19 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();
     status.successor = leadership_.successor();
-    status.members.resize(group_.roster().size());
-    auto member = status.members.begin();
-    for (const MemberRecord& record : group_.roster()) {
-        member->id = record.id;
-        member->name = record.name;
-        member->role = record.role;
-        member->voter = raft && raft->configuration().is_voter(record.id);
-        member->alive = watch_.is_alive(record.id);
-        member->properties = record.properties;
-        member->endpoint = record.endpoint;
-        member->disk_stalled = raft && raft->is_disk_stalled(record.id);
-        ++member;
-    }
+    watch_.list_members(status.members);
     complete_(status);
 }
 
-void StatusPublisher::withdraw_lease(Nanos until) {
-    if (until < lease_) show_lease(until);
-}
-
-void StatusPublisher::show_lease(Nanos until) {
-    mailbox_.publish_lease(lease_ = until);
-    leadership_.shown(until);
-}
-
 void StatusPublisher::publish() {
-    const Nanos lease = leadership_.lease_until();
-    withdraw_lease(lease);
     const raft::Index commit = group_.raft ? group_.raft->commit_index() : 0;
     if (commit != commit_) mailbox_.publish_commit(commit_ = commit);
     show_registry();
-    if (group_.raft) notice_other_token();
     if (leadership_.successor() != shown_.successor) context_.status_changed();
     if (context_.status_is_new()) {
         seats_.refresh();
         show();
     }
-    // Publish a new lease after the status that contains its fencing token, so that a reader never
-    // pairs the lease with an older token.
-    if (lease != lease_) show_lease(lease);
 }
 
 /// The tree is empty if this member has discarded the registry. It does not change while a
@@ -122,7 +95,7 @@ void StatusPublisher::show_registry(const registry::Tree& tree) {
 /// the start. A founder has its session at once, but may receive a carried-over tree until it
 /// applies its first entry.
 void StatusPublisher::release_views(bool has_session, raft::Index applied) {
-    if (registry_state_ == io::RegistryState::caught_up || applied == 0) return;
+    if (applied == 0) return;
     // After reports with a suspended session, the next one waits for a connected session.
     const bool is_first = registry_state_ == io::RegistryState::withheld;
     if (has_session && (is_first || watch_.has_confirmed_quorum()))
@@ -147,21 +120,6 @@ void StatusPublisher::withhold_views() {
 
 void StatusPublisher::show_registry_state(io::RegistryState state) {
     if (std::exchange(registry_state_, state) != state) mailbox_.publish_registry_state(state);
-}
-
-void StatusPublisher::notice_other_token() {
-    const Raft& raft = *group_.raft;
-    const bool other = raft.role() != role_ || raft.term() != term_ || raft.leader() != leader_ ||
-                       group_.epoch() != shown_.epoch;
-    if (other) withdraw_lease();
-    // A new configuration changes the status as soon as it is in the log, because Raft uses it
-    // before it commits.
-    const raft::Index configured = raft.configuration_index();
-    if (other || configured != configuration_) context_.status_changed();
-    configuration_ = configured;
-    role_ = raft.role();
-    term_ = raft.term();
-    leader_ = raft.leader();
 }
 
 void StatusPublisher::show() {

@@ -59,8 +59,12 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
                ", the other member of the pair: start it, reconnect it or free its disk. Only if "
                "its machine is off, run `quorate continue-alone` on this one";
     }
-    if (is_led_elsewhere(context, group, peers))
-        return "for the leader, which other members report: check the network to it";
+    if (is_led_elsewhere(context, group, peers)) {
+        return context.stall_ended_at > context.now() - context.timing().peer_timeout
+                   ? "for the leader, because this member has stalled: check this machine's load"
+                   : "for the leader, which other members report: unless it has stalled, check "
+                     "the network to it";
+    }
     if (!status.other_leader.empty())
         return "for a leader of its own, beside another group with this name";
     if (const std::string conflict = missing.spec_conflict(); !conflict.empty()) {

@@ -11,6 +11,7 @@
 
 #include "group/thread/scheduling_probe.h"
 #include "io/thread.h"
+#include "support/real_time_remedy.h"
 
 namespace quorate::group {
 
@@ -35,18 +36,19 @@ Result<> set_policy(const ThreadOptions& options, const std::string& thread, Sec
                                                           : SCHED_OTHER;
     sched_param parameters{};
     parameters.sched_priority = options.priority;
-    const int error = may_call(SYS_sched_setscheduler, probe)
-                          ? pthread_setschedparam(pthread_self(), policy, &parameters)
-                          : EPERM;
+    const bool is_allowed = may_call(SYS_sched_setscheduler, probe);
+    const int error =
+        is_allowed ? pthread_setschedparam(pthread_self(), policy, &parameters) : EPERM;
     if (error == 0) return Done{};
-    return refused("cannot set ThreadOptions::policy " + std::string(to_string(options.policy)) +
-                       " with ThreadOptions::priority " + std::to_string(options.priority) +
-                       " for the " + thread + " thread",
-                   error,
-                   "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
-                   "LimitRTPRIO=) to that priority; if the process has a seccomp filter "
-                   "(SystemCallFilter=), the filter must allow "
-                   "sched_setscheduler");
+    return refused(
+        "cannot set ThreadOptions::policy " + std::string(to_string(options.policy)) +
+            " with ThreadOptions::priority " + std::to_string(options.priority) + " for the " +
+            thread + " thread",
+        error,
+        (is_allowed && policy != SCHED_OTHER ? support::real_time_remedy(options.priority) + "; "
+                                             : "") +
+            "if the process has a seccomp filter (SystemCallFilter=), the filter must allow "
+            "sched_setscheduler");
 }
 
 Result<> set_processors(const ThreadOptions& options, const std::string& thread,

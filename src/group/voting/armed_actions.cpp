@@ -116,7 +116,7 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
                     "action was agreed on");
     }
     armed_.emplace(action.poll, Armed{action});
-    if (settled_.is_durable()) next_check_ = context_.now();
+    if (settled_.is_durable()) context_.timers.arm(Timer::actions, next_check_ = context_.now());
     alarm_.set({action.poll, action.topic.str(), terms.at, terms.tolerance, terms.clock,
                 terms.strayed, terms.is_relative, terms.origin});
 }
@@ -269,6 +269,7 @@ void ArmedActions::find_imminent() {
 void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
                            const consensus::StateMachine& machine, raft::Index applied) {
     if (context_.now() >= next_check_) find_imminent();
+    context_.timers.arm(Timer::actions, next_check_);
     if (!settled_.needs_write()) return;
     std::vector<PollId> settled;
     for (const auto& [poll, action] : machine.actions()) {

@@ -59,7 +59,7 @@ public:
     }
     void woke(const io::ActionWoke& woke);
     /// Records the outcome of each due action that the component has dispatched by now, or can no
-    /// longer dispatch in time. Call it in every loop iteration.
+    /// longer dispatch in time.
     void record_dispatches();
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
     /// or if its alarm has already fired, in which case woke() reports it.
@@ -105,8 +105,8 @@ public:
     /// write counter `last_write`. `machine` is the replicated state at log index `applied`.
     void persist(io::LogStore& store, std::uint64_t& last_write,
                  const consensus::StateMachine& machine, raft::Index applied);
-    /// Returns when persist() must be called next.
-    Nanos next_deadline() const { return next_check_; }
+    /// Returns whether record_dispatches() or persist() has work.
+    bool has_work() const { return !undispatched_.empty() || settled_.needs_write(); }
     void written(std::uint64_t number) { settled_.written(number); }
     void release_outcomes() { settled_.release_all(); }
 

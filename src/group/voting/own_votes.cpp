@@ -128,12 +128,6 @@ void OwnVotes::ask(const consensus::Poll& poll) {
     if (!may_be_good) refuse_for_the_clock(poll);
 }
 
-void OwnVotes::ask_for_missed(const std::set<PollId>& already_asked) {
-    for (const auto& [id, poll] : machine_.open_polls()) {
-        if (poll.waits_for(context_.self) && !already_asked.contains(id)) ask(poll);
-    }
-}
-
 /// Votes no on the component's behalf, because this member's clock is unsuitable for the action.
 void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
     context_.log_info("voted no on an action: " + clocks_.explain_unsuitable_clock(*poll.action));
@@ -146,11 +140,6 @@ void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
 void OwnVotes::cast_early() {
     for (const EarlyVote& vote : std::exchange(early_votes_, {}))
         cast_until(vote.command, vote.wait_until);
-}
-
-void OwnVotes::fail_early(ErrorCode code, const std::string& why) {
-    for (const EarlyVote& vote : early_votes_) context_.failed(vote.command.request, code, why);
-    early_votes_.clear();
 }
 
 /// Sends each uncounted vote whose retry time has come. Retrying lets a poll survive a leader

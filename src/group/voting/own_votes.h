@@ -1,6 +1,3 @@
-// The `voting` directory implements a member's part in polls and timed actions, and the clocks that
-// actions use. The votes are tallied in src/consensus/polls.cpp.
-//
 // OwnVotes handles this member's votes in polls. It requests a vote from the component, resends the
 // vote to the current leader until it is counted, and reports the result to the component. Votes in
 // leader elections are handled by Raft, not here.
@@ -58,9 +55,6 @@ public:
     /// automatically, unless this member is only waiting to learn the group time. An observer may
     /// abstain instead.
     void ask(const consensus::Poll& poll);
-    /// Calls ask() for each open poll that still needs this member's vote, except the polls in
-    /// `already_asked`.
-    void ask_for_missed(const std::set<PollId>& already_asked);
 
     // ---- effects of applied entries ----
     /// Retries the deferred votes, which wait for their poll to open or for the group time. Call
@@ -72,8 +66,8 @@ public:
     void rejected(PollId poll);
     void closed(const consensus::PollClosed& result, bool may_be_overruled = false);
     /// Call after installing a snapshot. Stops resending the votes that the snapshot shows as
-    /// counted, or whose poll is no longer open. It reports no poll results, because take_state()
-    /// (loop/effects.cpp) has already done so.
+    /// counted, or whose poll is no longer open. It reports no poll results, because
+    /// VotingSubsystem::report_skipped() has already done so.
     void restored();
 
     // ---- retries and timeouts ----
@@ -84,9 +78,6 @@ public:
     }
     /// Resends all uncounted votes immediately, because a new leader may not have received them.
     void send_all_again();
-    /// Fails the requests of all deferred votes: those that wait for their poll to open, and those
-    /// that wait for the group time.
-    void fail_early(ErrorCode code, const std::string& why);
 
     // ---- reporting results to the component ----
     /// Reports Outcome::lost instead if a later result, which the component will not get, may have

@@ -9,7 +9,7 @@
 
 namespace quorate::group {
 
-PollManager::PollManager(const Context& context, const ActionClocks& clocks,
+PollManager::PollManager(Context& context, const ActionClocks& clocks,
                          const consensus::StateMachine& machine, Append append)
     : context_(context), clocks_(clocks), machine_(machine), append_(std::move(append)) {
     restored();
@@ -54,6 +54,7 @@ void PollManager::collect(const consensus::CastVote& vote) {
     if (poll->electorate.at(vote.voter).abstains) return;
     Collected& collected = collected_[vote.poll];
     collected.until = std::min(collected.until, context_.now() + context_.timing().heartbeat / 4);
+    context_.timers.arm(Timer::polls, collected.until);
     consensus::Poll tally;
     tally.kind = poll->kind;
     tally.min_yes = poll->min_yes;
@@ -138,22 +139,16 @@ void PollManager::on_turn(bool is_current) {
         again_at = now + context_.timing().election_max;
         append_(consensus::CloseAction{id, clocks_.stamp_for(*poll->action)});
     }
+    const auto arm = [this](Nanos time) { context_.timers.arm(Timer::polls, time); };
+    for (const auto& [poll, collected] : collected_) arm(collected.until);
+    for (const auto& [poll, deadline] : deadlines_) arm(deadline.at);
+    for (const auto& [poll, again_at] : agreed_actions_) arm(again_at);
+    for (const auto& [poll, again_at] : abstentions_) arm(is_current ? again_at : base::never);
 }
 
 bool PollManager::is_full(std::size_t queued) const {
     return machine_.open_polls().size() + polls_to_open_ + queued >=
            context_.options.member.open_polls;
-}
-
-Nanos PollManager::next_deadline(bool leads) const {
-    Nanos next = base::never;
-    for (const auto& [poll, collected] : collected_) next = std::min(next, collected.until);
-    if (!leads) return next;
-    for (const auto& [poll, deadline] : deadlines_) next = std::min(next, deadline.at);
-    for (const auto& [poll, again_at] : agreed_actions_) next = std::min(next, again_at);
-    if (!is_current_) return next;
-    for (const auto& [poll, again_at] : abstentions_) next = std::min(next, again_at);
-    return next;
 }
 
 void PollManager::opened(const consensus::Poll& poll, bool is_late) {

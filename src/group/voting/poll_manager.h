@@ -24,7 +24,7 @@ public:
     /// Appends a command to the log. The append may be rejected, or the entry may be lost later.
     using Append = std::function<void(const consensus::Command&)>;
 
-    PollManager(const Context& context, const ActionClocks& clocks,
+    PollManager(Context& context, const ActionClocks& clocks,
                 const consensus::StateMachine& machine, Append append);
 
     // ---- while this member leads ----
@@ -49,7 +49,6 @@ public:
     /// polls, the unapplied OpenPoll entries, and `queued` additional polls.
     bool is_full(std::size_t queued = 0) const;
     void will_open() { ++polls_to_open_; }
-    Nanos next_deadline(bool leads) const;
 
     // ---- effects of applied entries ----
     /// `is_late` is true if the poll may have opened long before this member applied that.
@@ -85,7 +84,7 @@ private:
     void count_suspend();
     void vote_for_abstainers();
 
-    const Context& context_;
+    Context& context_;
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
     const Append append_;

@@ -95,6 +95,8 @@ void RecentPolls::opened(const consensus::Poll& poll) {
     // A joining member replays old entries. Recording them would show old polls as current.
     if (!context_.life.is_joined()) return;
     PollRecord& record = begin(poll.id, poll.topic, poll.action).record;
+    // A restarted member replays its own log, which does not store the time of a request.
+    if (context_.run > 1 && !context_.life.is_admitted()) record.opened_ns = 0;
     record.number = poll.opened_at;
     record.requester = poll.requester;
     record.kind = poll.kind;

@@ -9,7 +9,7 @@
 //
 // Recording a poll does not allocate in the steady state: a new record reuses the storage of an old
 // record, and member names are filled in later, on request or before they can disappear from the
-// roster. The history outlives the incarnation. Used only by the loop's thread.
+// roster. The history outlives the incarnation.
 #pragma once
 
 #include <optional>

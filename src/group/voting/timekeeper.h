@@ -14,18 +14,13 @@
 
 namespace quorate::group {
 
-class Timekeeper {
+class Timekeeper : Services {
 public:
     /// The callback `news` runs when the group time becomes known, and when GroupTime::strayed (the
     /// total error that leader changes may have added to the group time) changes.
-    Timekeeper(Context& context, const GroupState& group, GroupClock& clock,
-               WallClocks& wall_clocks, io::Mailbox& mailbox, std::function<void()> news)
-        : context_(context),
-          group_(group),
-          clock_(clock),
-          wall_clocks_(wall_clocks),
-          mailbox_(mailbox),
-          news_(std::move(news)) {}
+    Timekeeper(const Services& services, GroupClock& clock, WallClocks& wall_clocks,
+               std::function<void()> news)
+        : Services(services), clock_(clock), wall_clocks_(wall_clocks), news_(std::move(news)) {}
 
     /// Makes this member the source of the group time if it leads, and ends that role otherwise.
     /// Call after every Raft step that changes state.
@@ -53,13 +48,10 @@ private:
     Nanos held_for(const raft::AppendReply& reply) const;
     void take_report(const wire::ClockReport& report, const raft::Message& reply);
 
-    Context& context_;
-    const GroupState& group_;
     GroupClock& clock_;
     WallClocks& wall_clocks_;
-    io::Mailbox& mailbox_;
     std::function<void()> news_;
-    WallClockMonitor monitor_{context_, group_, clock_, wall_clocks_, mailbox_};
+    WallClockMonitor monitor_{*this, clock_, wall_clocks_};
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if the next AppendReply must carry timestamps, in response to the leader's wire::Tick.
     bool owes_reply_ = false;

@@ -10,24 +10,17 @@
 #include <functional>
 #include <optional>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 #include "group/core/wall_clock.h"
 #include "group/voting/clock_median.h"
 #include "group/voting/group_clock.h"
-#include "io/mailbox.h"
 
 namespace quorate::group {
 
-class WallClockMonitor {
+class WallClockMonitor : Services {
 public:
-    WallClockMonitor(Context& context, const GroupState& group, const GroupClock& clock,
-                     WallClocks& wall_clocks, io::Mailbox& mailbox)
-        : context_(context),
-          group_(group),
-          clock_(clock),
-          wall_clocks_(wall_clocks),
-          mailbox_(mailbox) {}
+    WallClockMonitor(const Services& services, const GroupClock& clock, WallClocks& wall_clocks)
+        : Services(services), clock_(clock), wall_clocks_(wall_clocks) {}
 
     /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
     /// once GroupClock::lead() or GroupClock::rest() has recorded whether this member leads.
@@ -63,11 +56,8 @@ private:
     std::optional<base::ClockMedian> known_median() const;
     void adopt(base::ClockMedian median);
 
-    Context& context_;
-    const GroupState& group_;
     const GroupClock& clock_;
     WallClocks& wall_clocks_;
-    io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};
     /// True if the kernel reported the wall clock as synchronised when it was last queried.

@@ -103,14 +103,4 @@ bool is_wildcard(const std::string& host) {
     return IN6_IS_ADDR_UNSPECIFIED(&address->v6().sin6_addr) != 0;
 }
 
-bool is_loopback(const std::string& host) {
-    if (host == "*") return false;
-    const auto address = numeric_address({host, 0});
-    if (!address) return host == "localhost";
-    if (address->family() == AF_INET6) {
-        return IN6_IS_ADDR_LOOPBACK(&address->v6().sin6_addr) != 0;
-    }
-    return ntohl(address->v4().sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
-}
-
 }  // namespace quorate::net

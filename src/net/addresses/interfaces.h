@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "net/addresses/address.h"
+#include "support/host_text.h"
 
 namespace quorate::net {
 
@@ -34,6 +35,6 @@ std::optional<SocketAddress> own_address_towards(const SocketAddress& there);
 std::string without_scope(const std::string& host);
 
 bool is_wildcard(const std::string& host);
-bool is_loopback(const std::string& host);
+using support::is_loopback;
 
 }  // namespace quorate::net

@@ -157,7 +157,8 @@ void judge_member_paths(const TcpChecks& checks, std::vector<Finding>& findings)
     };
     add_listing({"paths", Verdict::warning, "the path is down ",
                  "Nothing arrives on this network, or the peer has stalled.",
-                 "Check the cables, switches and firewalls between the two hosts."},
+                 "If the peer responds to `quorate status` on its own host, check the cables, "
+                 "switches and firewalls between the two hosts."},
                 paths[PathState::down], findings);
     warn("UDP is blocked ", blocked, udp_firewall_advice);
     warn("these members have no UDP socket: ", without_socket, udp_port_advice);

@@ -6,6 +6,7 @@
 #include "io/monotonic_clock.h"
 #include "net/addresses/interfaces.h"
 #include "net/diagnostics/examination.h"
+#include "support/host_text.h"
 #include "wire/codec.h"
 
 namespace quorate::net {
@@ -37,10 +38,6 @@ constexpr std::size_t most_questions_at_once = 8;
 /// and the query's position in its batch.
 constexpr unsigned check_index_shift = 8;
 constexpr std::uint64_t long_question = 0x80;
-
-std::string host_in(const std::string& endpoint) {
-    return base::parse_endpoint(endpoint).value_or(HostPort{}).host;
-}
 
 bool has_answered(const EndpointCheck& check, TestConnection::Answer answer) {
     return check.call && check.call->answer() == answer;
@@ -171,7 +168,8 @@ std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
         return "the peer's key is not among this member's authorized keys "
                "(Security::authorized_keys)";
     }
-    if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(check.peer.endpoint))) {
+    if (is_loopback(support::host_in(endpoint_)) &&
+        !is_of_this_host(support::host_in(check.peer.endpoint))) {
         return "this member advertises a loopback address, which other hosts cannot connect to";
     }
     return "";

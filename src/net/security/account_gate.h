@@ -1,5 +1,5 @@
 // Decides which accounts a member without keys exchanges frames with, and reports each refused
-// account once (docs/decisions/049-closed-unless-opened.md). Not thread-safe.
+// account once (docs/decisions/security.md). Not thread-safe.
 #pragma once
 
 #include <set>

@@ -1,5 +1,5 @@
 // A fingerprint of the listener's public key, which it sends in the filler of its ZMTP greeting. It
-// spares a dialler from trying every authorized key (docs/decisions/006-keys-of-endpoints.md).
+// spares a dialler from trying every authorized key (docs/decisions/security.md).
 //
 // A fingerprint is 16 random bytes, followed by the SipHash of the public key under those bytes. So
 // it reveals nothing to a peer that lacks the public key. Thread-safe.

@@ -1,8 +1,8 @@
 // Which key the member at an endpoint has. CURVE has a client know its server's key before it
 // connects; an endpoint that was told without a key (a seed, mostly) is dialled with one authorized
-// key after the other until one fits (docs/decisions/006). A wrong try costs one round trip, and
-// tells the other side nothing about this one. It also returns a fingerprint, which rules out the
-// other wrong keys. Read-only keys are never tried.
+// key after the other until one fits (docs/decisions/security.md). A wrong try costs one round
+// trip, and tells the other side nothing about this one. It also returns a fingerprint, which rules
+// out the other wrong keys. Read-only keys are never tried.
 //
 // A plain value.
 #pragma once

@@ -1,6 +1,6 @@
 // A virtual machine that is reverted with its memory keeps its keys and repeats its counters, and
 // possibly its random numbers. So each nonce also has a *salt*, which derives from the clock
-// (docs/decisions/053-reverts-stops-and-fences.md). The counter alone keeps nonces unique as long
+// (docs/decisions/security.md). The counter alone keeps nonces unique as long
 // as there is no revert.
 #pragma once
 

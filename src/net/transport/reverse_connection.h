@@ -1,5 +1,5 @@
 // Defines reverse connections, which let a client behind a firewall query a member
-// (docs/decisions/017-one-port.md).
+// (docs/decisions/network.md).
 //
 // Links are one-way, so a member normally dials the client to respond. If that dial is blocked, the
 // client opens a second connection and sends an offer as its only frame. Both sides then restart

@@ -1,4 +1,4 @@
-// Lets several groups of a Coordinator share one listening port (docs/decisions/017-one-port.md).
+// Lets several groups of a Coordinator share one listening port (docs/decisions/network.md).
 //
 // The workers of all these groups accept connections. Each connection serves one group, whose name
 // is in its frames. The worker that accepts a connection reads the first frames and, if they are

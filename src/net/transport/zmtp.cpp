@@ -33,7 +33,7 @@ std::string greeting_of(const Mechanism& mechanism) {
     return greeting;
 }
 
-std::uint64_t number_in(std::string_view bytes) {
+std::uint64_t big_endian_in(std::string_view bytes) {
     std::uint64_t number = 0;
     for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
     return number;
@@ -50,7 +50,7 @@ std::optional<FrameHeader> read_header(std::string_view bytes) {
     const auto flags = static_cast<unsigned char>(bytes[0]);
     const std::size_t size_bytes = (flags & long_bit) != 0 ? 8 : 1;
     if (bytes.size() < 1 + size_bytes) return std::nullopt;
-    return FrameHeader{number_in(bytes.substr(1, size_bytes)), (flags & more_bit) != 0,
+    return FrameHeader{big_endian_in(bytes.substr(1, size_bytes)), (flags & more_bit) != 0,
                        (flags & command_bit) != 0, 1 + size_bytes};
 }
 
@@ -83,13 +83,16 @@ void put_property(std::string& properties, std::string_view name, std::string_vi
 }
 
 std::optional<std::string_view> property(std::string_view properties, std::string_view name) {
+    // Names are case-insensitive (RFC 23). std::tolower would depend on the locale.
+    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
     while (!properties.empty()) {
-        const std::size_t name_bytes = number_in(properties.substr(0, 1));
+        const std::size_t name_bytes = big_endian_in(properties.substr(0, 1));
         if (properties.size() < 1 + name_bytes + 4) return std::nullopt;
         const std::string_view found = properties.substr(1, name_bytes);
-        const std::uint64_t value_bytes = number_in(properties.substr(1 + name_bytes, 4));
+        const std::uint64_t value_bytes = big_endian_in(properties.substr(1 + name_bytes, 4));
         properties.remove_prefix(1 + name_bytes + 4);
-        if (found == name) return properties.substr(0, value_bytes);
+        if (std::ranges::equal(found, name, {}, lower, lower))
+            return properties.substr(0, value_bytes);
         properties.remove_prefix(std::min<std::uint64_t>(value_bytes, properties.size()));
     }
     return std::nullopt;

@@ -11,6 +11,8 @@
 #include <memory>
 #include <string_view>
 
+#include "support/hex.h"
+
 namespace quorate::zookeeper {
 
 namespace {
@@ -92,11 +94,7 @@ std::optional<std::string> spell_attribute(const X509_NAME_ENTRY* attribute) {
     const auto der = converted([&](unsigned char** to) { return i2d_ASN1_PRINTABLE(value, to); });
     if (!result || !der) return std::nullopt;
     *result += "=#";
-    for (const char each : *der) {
-        constexpr std::string_view digits = "0123456789abcdef";
-        const auto byte = static_cast<unsigned char>(each);
-        *result += {digits[byte / 16U], digits[byte % 16U]};
-    }
+    for (const char each : *der) support::append_hex(*result, static_cast<unsigned char>(each), 2);
     return result;
 }
 

@@ -1,5 +1,5 @@
 // Derives a client's x509 identity from the subject of its certificate.
-// docs/decisions/059-certificate-names.md explains why a subject has two spellings.
+// docs/decisions/registry.md explains why a subject has two spellings.
 #pragma once
 
 #include <optional>

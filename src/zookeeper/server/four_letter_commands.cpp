@@ -5,6 +5,8 @@
 #include <map>
 
 #include "registry/pages.h"
+#include "support/hex.h"
+#include "support/milliseconds.h"
 #include "zookeeper/server/server.h"
 
 namespace quorate::zookeeper {
@@ -18,14 +20,13 @@ constexpr std::array<std::string_view, 14> known_commands = {"ruok", "srvr", "st
 constexpr std::string_view like_version = "3.8.4-quorate, built on 2026-12-20 00:00 UTC";
 
 std::string hexadecimal(std::uint64_t number) {
-    std::string text;
-    do text.insert(text.begin(), "0123456789abcdef"[number % 16]);
-    while ((number /= 16) != 0);
-    return "0x" + text;
+    std::string text = "0x";
+    support::append_hex(text, number, 1);
+    return text;
 }
 
 std::string ms_text(base::Nanos time) {
-    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+    return std::to_string(support::whole_ms(time));
 }
 
 /// Formats the average latency in milliseconds, with one decimal place.

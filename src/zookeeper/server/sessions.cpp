@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "support/milliseconds.h"
 #include "zookeeper/server/server.h"
 
 namespace quorate::zookeeper {
@@ -10,15 +11,12 @@ namespace {
 
 using std::chrono::milliseconds;
 
-std::int32_t in_ms(base::Nanos time) {
-    return static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(time).count());
-}
-
 /// Writes the connect response. If `session.id` is 0, the timeout and password are zero too.
 void write_session(const Session& session, const Client& client, RecordWriter& writer) {
     const std::size_t frame = writer.begin_frame();
     writer.number(0);  // protocol version
-    writer.number(session.id == 0 ? 0 : in_ms(session.timeout));
+    writer.number(session.id == 0 ? 0
+                                  : static_cast<std::int32_t>(support::whole_ms(session.timeout)));
     writer.long_number(static_cast<std::int64_t>(session.id));
     const Password none{};
     const Password& password = session.id == 0 ? none : session.password;

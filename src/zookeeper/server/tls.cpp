@@ -9,9 +9,10 @@
 #if QUORATE_HAS_OPENSSL
 #include <openssl/bio.h>
 #include <openssl/err.h>
-#include <openssl/pkcs12.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
+
+#include "zookeeper/server/key_store.h"
 #endif
 
 namespace quorate::zookeeper {
@@ -20,91 +21,47 @@ namespace quorate::zookeeper {
 
 namespace {
 
-template <auto free>
-struct With {
-    template <class T>
-    void operator()(T* object) const {
-        free(object);
-    }
-};
-using File = std::unique_ptr<BIO, With<BIO_free>>;
-using Certificate = std::unique_ptr<X509, With<X509_free>>;
-using Key = std::unique_ptr<EVP_PKEY, With<EVP_PKEY_free>>;
+using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
-struct FreeAll {
-    void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
-};
-/// The contents of a PKCS #12 file.
-struct Bag {
-    Certificate own;
-    Key key;
-    std::unique_ptr<STACK_OF(X509), FreeAll> others;
-};
+/// Java rejects a handshake message of more than 32 KiB.
+constexpr int most_authority_bytes = 30'000;
 
-Error unusable(const std::string& file, const char* what) {
-    std::array<char, 256> why{};
-    ERR_error_string_n(ERR_peek_last_error(), why.data(), why.size());
-    ERR_clear_error();
+Error unusable(const std::string& file, const char* what, const std::string& why) {
     return {ErrorCode::bad_argument,
-            "cannot use " + support::excerpt(file) + " as " + what + ": " + why.data()};
+            "cannot use " + support::excerpt(file) + " as " + what + ": " + why};
 }
 
-bool is_pkcs12(std::string_view file) {
-    return file.ends_with(".p12") || file.ends_with(".pfx");
+Result<> take_key(SSL_CTX* context, const ServeTls& settings) {
+    const auto store = read_key_store(settings.key_file, settings.key_password, true);
+    if (!store) return store.error();
+    STACK_OF(X509)* const chain = store->certificates.get();
+    const Certificate own(sk_X509_shift(chain), X509_free);
+    if (SSL_CTX_use_cert_and_key(context, own.get(), store->key.get(), chain, 1) != 1)
+        return Error{ErrorCode::bad_argument, take_openssl_error()};
+    return Done{};
 }
 
-std::optional<Bag> open_bag(const std::string& file, const std::string& password) {
-    const File in(BIO_new_file(file.c_str(), "rb"));
-    const std::unique_ptr<PKCS12, With<PKCS12_free>> sealed(in ? d2i_PKCS12_bio(in.get(), nullptr)
-                                                               : nullptr);
-    X509* own = nullptr;
-    EVP_PKEY* key = nullptr;
-    STACK_OF(X509)* others = nullptr;
-    if (!sealed || PKCS12_parse(sealed.get(), password.c_str(), &key, &own, &others) != 1) {
-        return std::nullopt;
+/// Also names the authorities in the handshake, by which a client selects its certificate (RFC
+/// 8446, section 4.2.4). Names none if they do not all fit, because an empty list excludes no
+/// client.
+Result<> take_trusted(SSL_CTX* context, const ServeTls& settings) {
+    const auto store = read_key_store(settings.trust_file, settings.trust_password, false);
+    if (!store) return store.error();
+    STACK_OF(X509_NAME)* const names = sk_X509_NAME_new_null();
+    SSL_CTX_set_client_CA_list(context, names);
+    int bytes = 0;
+    for (int i = 0; i < sk_X509_num(store->certificates.get()); ++i) {
+        X509* const each = sk_X509_value(store->certificates.get(), i);
+        // Clients compare the names with their issuers, also if their own certificate is trusted.
+        const X509_NAME* const name =
+            X509_check_ca(each) != 0 ? X509_get_subject_name(each) : X509_get_issuer_name(each);
+        bytes += 2 + i2d_X509_NAME(name, nullptr);
+        if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each) != 1 ||
+            sk_X509_NAME_push(names, X509_NAME_dup(name)) <= 0)
+            return Error{ErrorCode::bad_argument, take_openssl_error()};
     }
-    Bag bag;
-    bag.own.reset(own);
-    bag.key.reset(key);
-    bag.others.reset(others);
-    return bag;
-}
-
-int password_callback(char* into, int size, int /*writes*/, void* password) {
-    const auto& text = *static_cast<const std::string*>(password);
-    return static_cast<int>(text.copy(into, static_cast<std::size_t>(size)));
-}
-
-bool take_key(SSL_CTX* context, const ServeTls& settings) {
-    const char* const file = settings.key_file.c_str();
-    if (is_pkcs12(settings.key_file)) {
-        const auto bag = open_bag(settings.key_file, settings.key_password);
-        return bag && bag->own && bag->key &&
-               SSL_CTX_use_cert_and_key(context, bag->own.get(), bag->key.get(), bag->others.get(),
-                                        1) == 1;
-    }
-    std::string password = settings.key_password;
-    SSL_CTX_set_default_passwd_cb(context, password_callback);
-    SSL_CTX_set_default_passwd_cb_userdata(context, &password);
-    const bool taken = SSL_CTX_use_certificate_chain_file(context, file) == 1 &&
-                       SSL_CTX_use_PrivateKey_file(context, file, SSL_FILETYPE_PEM) == 1 &&
-                       SSL_CTX_check_private_key(context) == 1;
-    SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
-    return taken;
-}
-
-bool take_trusted(SSL_CTX* context, const ServeTls& settings) {
-    if (!is_pkcs12(settings.trust_file)) {
-        return SSL_CTX_load_verify_locations(context, settings.trust_file.c_str(), nullptr) == 1;
-    }
-    const auto bag = open_bag(settings.trust_file, settings.trust_password);
-    if (!bag || (!bag->own && !bag->others)) return false;
-    X509_STORE* const trusted = SSL_CTX_get_cert_store(context);
-    if (bag->own && X509_STORE_add_cert(trusted, bag->own.get()) != 1) return false;
-    for (int i = 0; i < sk_X509_num(bag->others.get()); ++i) {
-        if (X509_STORE_add_cert(trusted, sk_X509_value(bag->others.get(), i)) != 1) return false;
-    }
-    return true;
+    if (bytes > most_authority_bytes) SSL_CTX_set_client_CA_list(context, nullptr);
+    return Done{};
 }
 
 /// Returns the cause of the protocol error that has just occurred on `stream`.
@@ -129,18 +86,20 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     auto loaded = std::make_shared<TlsContext>();
     loaded->context_.reset(SSL_CTX_new(TLS_server_method()));
     SSL_CTX* const context = loaded->context_.get();
-    if (context == nullptr) return unusable("OpenSSL", "the TLS library");
+    if (context == nullptr) return unusable("OpenSSL", "the TLS library", take_openssl_error());
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     // Disable renegotiation, which a client could use to waste the server's CPU time.
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-    if (!take_key(context, settings)) {
-        return unusable(settings.key_file, "the server's certificate and key");
+    if (const auto taken = take_key(context, settings); !taken) {
+        return unusable(settings.key_file, "the server's certificate and key",
+                        taken.error().message);
     }
     if (settings.certificates == Certificates::none) {
         return std::shared_ptr<const TlsContext>(loaded);
     }
-    if (!take_trusted(context, settings)) {
-        return unusable(settings.trust_file, "the trust store for client certificates");
+    if (const auto taken = take_trusted(context, settings); !taken) {
+        return unusable(settings.trust_file, "the trust store for client certificates",
+                        taken.error().message);
     }
     // As in Java, every certificate in the trust store is a trust anchor, even if it is not a root.
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -209,7 +168,8 @@ void TlsStream::collect() {
 }
 
 std::optional<CertificateName> TlsStream::find_client() const {
-    const Certificate shown(stream_ ? SSL_get1_peer_certificate(stream_.get()) : nullptr);
+    const Certificate shown(stream_ ? SSL_get1_peer_certificate(stream_.get()) : nullptr,
+                            X509_free);
     return shown ? subject_of(*shown) : std::nullopt;
 }
 

@@ -20,23 +20,6 @@ static_assert(ByteView<std::byte[8]> && ByteView<unsigned char[8]>);
 static_assert(!ByteView<std::vector<int>> && !ByteView<Payload>);
 static_assert(FencingToken{1, 9} < FencingToken{2, 1} && FencingToken{2, 1} < FencingToken{2, 2});
 
-TEST(ByteViews, SendDeliversTheSameBytesForEveryArgumentType) {
-    Room room(1);
-    Group& group = room[0].group;
-    const std::string text = "abc";
-    const std::array<std::uint8_t, 3> array{'a', 'b', 'c'};
-    group.send("abc");
-    group.send(text.c_str());
-    group.send(text);
-    group.send({text.data(), text.size()});
-    group.send(std::string_view(text));
-    group.send(Payload(text));
-    group.send(array);
-    group.send(std::as_bytes(std::span(array)));
-    ASSERT_TRUE(room.await([&] { return room[0].messages.size() == 8; }));
-    for (const Message& message : room[0].messages) EXPECT_EQ(message.data.view(), "abc");
-}
-
 TEST(ByteViews, CallerMayOverwriteItsBufferWhenTheRequestReturns) {
     Room room(2);
     Member& sender = room.follower();

@@ -214,6 +214,18 @@ TEST(Channels, UseTcpIfTheUdpPortIsTaken) {
     EXPECT_EQ(occupant.read(), "");
 }
 
+TEST(Channels, ReportAStalledPeerAsDownInsteadOfBlamingUdp) {
+    Node anna(with_channels()), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    // Only anna runs from here on.
+    bool blames_udp = false;
+    EXPECT_TRUE(eventually({&anna}, [&] {
+        blames_udp |= first_path_is(PathState::tcp_only, anna, bert);
+        return first_path_is(PathState::down, anna, bert);
+    }));
+    EXPECT_FALSE(blames_udp);
+}
+
 TEST(Channels, ResumeWithANewProcessAtTheSameEndpoint) {
     Node anna(with_channels());
     std::string endpoint = "tcp://127.0.0.1:0";

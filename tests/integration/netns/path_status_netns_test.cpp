@@ -122,7 +122,7 @@ TEST_F(PathStatusOnHosts, TheLeadersStatusShowsAPartitionBetweenTwoFollowers) {
     ASSERT_TRUE(prints(status, "holds the lease"));
     network_->silence(1, 2);
     network_->silence(2, 1);
-    EXPECT_TRUE(prints(status, "from m1 to m2 at " + routed(2) + ": down"));
+    EXPECT_TRUE(prints(status, "from m1 to m2 at " + routed(2) + " is down"));
 }
 
 TEST_F(PathStatusOnHosts, StatusAndDoctorReportBlockedUdp) {

@@ -23,6 +23,7 @@ public:
     SimMailbox(std::size_t bound, Watch watch) : budget_({bound}), watch_(std::move(watch)) {}
 
     bool accept(Event& event) override {
+        ++outputs_;
         const bool taken = budget_.try_add(event);
         watch_(event, taken);
         if (taken) waiting_.push_back(std::move(event));
@@ -47,33 +48,57 @@ public:
     std::optional<bool> ignores_votes() const override { return ignores_votes_; }
     void ignore_votes() { ignores_votes_ = true; }
     io::LeaseSignals& lease_signals() override { return replication_.lease_signals(); }
-    void publish(const GroupStatus& status) override { status_ = status; }
-    void publish_lease(Nanos lease_until) override { lease_until_ = lease_until; }
-    void publish_commit(std::uint64_t commit_index) override { commit_index_ = commit_index; }
+    void publish(const GroupStatus& status) override {
+        ++outputs_;
+        status_ = status;
+    }
+    void publish_lease(Nanos lease_until) override {
+        ++outputs_;
+        lease_until_ = lease_until;
+    }
+    void publish_commit(std::uint64_t commit_index) override {
+        ++outputs_;
+        commit_index_ = commit_index;
+    }
     void publish_lateness(const Lateness&) override {}
-    void publish_registry(const registry::Tree& tree) override { registry_ = tree; }
+    void publish_registry(const registry::Tree& tree) override {
+        ++outputs_;
+        registry_ = tree;
+    }
     void tell_clients(io::ClientNews news, const registry::Tree& tree) override {
+        ++outputs_;
         clients_.publish(std::move(news), tree,
                          [this](io::ClientNews&& sent) { clients_.add(std::move(sent)); });
     }
     void publish_session(std::uint64_t session, Nanos until) override {
+        ++outputs_;
         session_ = session;
         session_until_ = until;
     }
-    void publish_revoked_locks(std::uint64_t up_to) override { revoked_locks_ = up_to; }
+    void publish_revoked_locks(std::uint64_t up_to) override {
+        ++outputs_;
+        revoked_locks_ = up_to;
+    }
     void publish_majority_time(const base::MajorityTime& time) override {
+        ++outputs_;
         group_time_.majority_time.store(time);
     }
     void publish_group_time(const base::GroupTime& time) override {
+        ++outputs_;
         known_time_ = time;
         group_time_.set(time);
     }
-    void publish_machines(const io::MachineView& view) override { replication_.publish_view(view); }
+    void publish_machines(const io::MachineView& view) override {
+        ++outputs_;
+        replication_.publish_view(view);
+    }
     std::span<const io::LocalReplica> replicas() override { return replication_.replicas(); }
     std::span<const std::shared_ptr<io::MirrorChannel>> mirrors() override {
         return replication_.mirrors();
     }
 
+    /// Returns the number of events and publications so far.
+    std::uint64_t outputs() const { return outputs_; }
     group::ReplicationFeed& replication() { return replication_; }
     const std::deque<Event>& waiting() const { return waiting_; }
     group::ClientsFeed& clients() { return clients_; }
@@ -96,6 +121,7 @@ private:
     io::EventBudget budget_;
     io::DueActions due_actions_;
     Watch watch_;
+    std::uint64_t outputs_ = 0;
     std::deque<Event> waiting_;
     GroupStatus status_;
     Nanos silent_since_ = base::never;

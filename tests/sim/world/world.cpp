@@ -386,6 +386,9 @@ void World::turn(Process& process) {
     const raft::Index applied = process.applied();
     process.loop->turn(inputs);
     process.loop->check_invariants();
+    // The check refreshes what a subsystem caches, so half of the processes run without it.
+    if (process.life % 2 == 0)
+        process.loop->check_skipped_subsystems([&] { return process.mailbox.outputs(); });
     if (const auto* writer = process.disk ? process.disk->intact_writer() : nullptr)
         writer->check_invariants();
     check_spinning(process, !something_came && process.applied() == applied);

@@ -1,6 +1,8 @@
 // Tests how the status web page shows member states that are hard to provoke in a real group.
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "apps/page/history.h"
 #include "apps/page/present.h"
 
@@ -60,8 +62,7 @@ TEST(PagePresent, ranks_a_split_brain_as_more_severe_than_a_full_disk) {
         page_of({sighting_of(status_of(ada, ada, 2)), sighting_of(full), sighting_of(apart)});
     EXPECT_EQ(page["headline"], "Split brain");
     ASSERT_EQ(page["problems"].size(), 2u);
-    EXPECT_EQ(page["problems"][1]["text"],
-              "bob has a full disk and cannot take part in decisions.");
+    EXPECT_EQ(page["problems"][1]["cause"], "bob has a full disk, and takes no part in decisions.");
 }
 
 TEST(PagePresent, shows_a_clock_offset_and_warns_if_it_is_large) {
@@ -72,7 +73,8 @@ TEST(PagePresent, shows_a_clock_offset_and_warns_if_it_is_large) {
                                sighting_of(status_of(cleo, ada, 2))});
     ASSERT_EQ(page["problems"].size(), 1U);
     EXPECT_EQ(page["problems"][0]["text"],
-              "bob has a clock that differs from the majority's, and may miss timed actions.");
+              "bob's clock differs from the majority's, so it may miss actions. Check that host's "
+              "time service.");
     EXPECT_EQ(page["members"][bob]["clock"], "-37000.00 ± 0.25 ms");
 }
 
@@ -82,8 +84,8 @@ TEST(PagePresent, warns_of_a_stalled_disk) {
     const Json page = page_of({sighting_of(status_of(ada, ada, 2)), sighting_of(hung),
                                sighting_of(status_of(cleo, ada, 2))});
     ASSERT_EQ(page["problems"].size(), 1U);
-    EXPECT_EQ(page["problems"][0]["text"],
-              "bob has a stalled disk and cannot vote or store entries.");
+    EXPECT_EQ(page["problems"][0]["cause"],
+              "bob has a stalled disk, and cannot vote or store entries.");
 }
 
 TEST(PagePresent, NamesASilentLeaseHolderOnce) {
@@ -94,8 +96,8 @@ TEST(PagePresent, NamesASilentLeaseHolderOnce) {
         page_of({sighting_of(holder), sighting_of(follower), sighting_of(status_of(cleo, ada, 2))});
     ASSERT_EQ(page["problems"].size(), 1U);
     EXPECT_EQ(page["problems"][0]["text"],
-              "ada keeps the lease, although its component has made no call for 10 s. Move the "
-              "lease with quorate switchover, or state component_timeout in the program.");
+              "ada keeps the lease, but its component is silent. Move the "
+              "lease with `quorate switchover`, or state component_timeout in the program.");
 }
 
 TEST(PagePresent, ListsTheTransfersOfAllMembers) {
@@ -131,7 +133,8 @@ TEST(PagePresent, lists_a_faulty_network_path_first_and_warns_only_if_the_fault_
         EXPECT_EQ(page_at(1000)["health"], "good");
         const Json page = page_at(2000);
         ASSERT_EQ(page["problems"].size(), 1u);
-        EXPECT_TRUE(page["problems"][0]["text"].get<std::string>().ends_with(": bob to cleo."));
+        EXPECT_TRUE(page["problems"][0]["cause"].get<std::string>().starts_with(
+            "The path from bob to cleo at tcp://c:1 "));
         follower.paths.clear();
         EXPECT_EQ(page_at(3000)["health"], "good");
     }
@@ -144,8 +147,9 @@ Json leaderless_page(Present& present, std::string_view names) {
     response.status.state = State::follower;
     response.status.size = 3;
     for (const char name : names) {
-        response.status.members.push_back(
-            {.id = {0, static_cast<std::uint64_t>(name)}, .name = std::string(1, name)});
+        response.status.members.push_back({.id = {0, static_cast<std::uint64_t>(name)},
+                                           .name = std::string(1, name),
+                                           .endpoint = std::string("tcp://") + name + ":1"});
     }
     return present.describe("plant.A", {sighting_of(response)}, {}, 0);
 }
@@ -156,7 +160,8 @@ TEST(PagePresent, WarnsIfALeaderlessGroupShrinksToTheDefaultSize) {
     const Json page = leaderless_page(present, "abc");
     EXPECT_EQ(page["size"], 5);
     ASSERT_EQ(page["problems"].size(), 1U);
-    EXPECT_EQ(page["problems"][0]["text"], "d and e are no longer in the group.");
+    EXPECT_EQ(page["problems"][0]["cause"],
+              "2 of 5 members are missing: d at tcp://d:1 and e at tcp://e:1.");
 }
 
 TEST(PagePresent, EndsTheWarningOnceALeaderlessGroupOfTwoHasReplacedItsMember) {
@@ -177,6 +182,12 @@ InspectedPolls action_at(std::size_t member, ActionFate fate) {
     return {"plant.A", three[member].name, three[member].id, {action}};
 }
 
+std::vector<std::string> causes_in(const History& history, std::int64_t now_ms) {
+    std::vector<std::string> causes;
+    for (const health::Finding& each : history.warnings(now_ms)) causes.push_back(each.cause);
+    return causes;
+}
+
 TEST(PageHistory, collects_timed_action_results_and_warns_of_a_missed_action_for_ten_minutes) {
     History history;
     history.take(action_at(ada, ActionFate::armed), true);
@@ -186,8 +197,8 @@ TEST(PageHistory, collects_timed_action_results_and_warns_of_a_missed_action_for
     EXPECT_TRUE(history.awaits(three[bob].id));
     history.take(action_at(bob, ActionFate::missed), false);
     EXPECT_FALSE(history.awaits(three[bob].id));
-    EXPECT_EQ(history.warnings(1'001'000),
-              std::vector<std::string>{"bob missed the timed action \"close\"."});
+    EXPECT_EQ(causes_in(history, 1'001'000),
+              std::vector<std::string>{"bob missed the timed action \"close\""});
     EXPECT_TRUE(history.warnings(1'601'000).empty());
 }
 
@@ -207,9 +218,54 @@ TEST(PageHistory, WarnsOfALostActionForTenMinutesHoweverManyActionsFollow) {
     }
     EXPECT_EQ(history.describe()["actions"].size(), 16U);
     EXPECT_EQ(
-        history.warnings(1'001'000),
-        std::vector<std::string>{"ada lost the timed action \"close\" by leaving or restarting."});
+        causes_in(history, 1'001'000),
+        std::vector<std::string>{"ada lost the timed action \"close\" by leaving or restarting"});
     EXPECT_TRUE(history.warnings(1'601'000).empty());
+}
+
+TEST(PageHistory, KeepsAskingAnArmedMemberIfTheLeaderTakesNoPart) {
+    History history;
+    history.take(action_at(ada, ActionFate::missed), true);
+    history.take(action_at(bob, ActionFate::armed), false);
+    EXPECT_EQ(history.describe()["actions"][0]["state"], "armed");
+    EXPECT_TRUE(history.awaits(three[bob].id));
+}
+
+TEST(PageHistory, RestoresAWarningUntilItExpiresOrItsActionIsArmedAgain) {
+    History former;
+    former.take(action_at(ada, ActionFate::missed), true);
+    std::istringstream saved(former.save(1'001'000));
+    History history;
+    history.restore(saved);
+    EXPECT_EQ(causes_in(history, 1'001'000),
+              std::vector<std::string>{"ada missed the timed action \"close\""});
+    EXPECT_TRUE(history.warnings(1'601'000).empty());
+    history.take(action_at(ada, ActionFate::armed), true);
+    EXPECT_TRUE(history.warnings(1'001'000).empty());
+
+    std::istringstream truncated("1001000 0000");
+    History damaged;
+    damaged.restore(truncated);
+    EXPECT_TRUE(damaged.warnings(1'001'000).empty());
+}
+
+TEST(PageTimeline, CallsAGapUnknownUnlessTheMembersHaveStalled) {
+    for (const bool has_stalled : {false, true}) {
+        GroupStatus status = status_of(ada, ada, 1).status;
+        ElectionRecord won;
+        won.leader = status.leader;
+        won.term = 1;
+        Timeline timeline;
+        timeline.observe(&status, 1000);
+        timeline.observe(nullptr, 2000);
+        status.loop_lateness.greatest = has_stalled ? 12s : 1ms;
+        timeline.observe(&status, 13'000);
+        const Json periods = timeline.describe({&won});
+        ASSERT_EQ(periods.size(), 3U);
+        EXPECT_EQ(periods[0]["from_ms"], 13'000);
+        EXPECT_EQ(periods[1]["leader"], nullptr);
+        EXPECT_EQ(periods[1]["known"], has_stalled);
+    }
 }
 
 TEST(PageHistory, marks_an_open_vote_as_lost_when_the_group_no_longer_lists_it) {

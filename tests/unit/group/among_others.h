@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/frame_sender.h"
-#include "group/lease/election_hold_off.h"
 #include "group/membership/quorum_watch.h"
 #include "tests/unit/group/one_member.h"
 
@@ -148,16 +146,20 @@ struct AmongOthers : OneMember {
         }
     }
 
+    Services services_with(io::Mailbox& its_mailbox) {
+        return {context, known, peers, post, transport, its_mailbox, promises};
+    }
+
     NotingTransport transport;
     GroupState known;
-    Peers peers{100};
+    Peers peers{100, context.timers};
     FrameSender post{context, known, peers, transport};
     ElectionHoldOff promises;
-    FailureDetector detection{context, known, peers, post, transport, [](MemberId) {}};
+    Services services = services_with(mailbox);
+    FailureDetector detection{services, [](MemberId) {}};
     ResizeTracker sizes{context, known};
-    QuorumWatch watch{context, known, peers, post, detection, sizes, [](MemberId, raft::Term) {
-                          return ElectionTrigger{};
-                      }};
+    QuorumWatch watch{services, detection, sizes,
+                      [](MemberId, raft::Term) { return ElectionTrigger{}; }};
 };
 
 }  // namespace quorate::group

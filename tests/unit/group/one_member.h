@@ -49,6 +49,8 @@ struct OneMember {
     explicit OneMember(std::uint32_t members) : group(members), context({}, clock, mailbox) {
         context.self = consensus::member(1);
         live_through({LifeEvent::join});
+        for (RequestId request = 1; request <= 2000; ++request)
+            context.requests.open(request, Wait::commit);
     }
 
     /// Begins the member's life again, and applies `events` after its start.
@@ -63,11 +65,21 @@ struct OneMember {
         clock.time.raw += time;
         context.time = clock.time;
     }
+    /// Runs `part` as its subsystem would, and returns the time for which it arms `timer`.
+    template <class Part>
+    Nanos run(Part& part, Timer timer) {
+        context.timers.stop({timer, timer});
+        part.on_turn();
+        return context.timers.at(timer);
+    }
     /// Returns the events of type E, and clears all recorded events.
     template <class E>
     std::vector<E> told() {
         std::vector<E> found;
         for (const Event& event : std::exchange(mailbox.events, {})) {
+            // A test may use a request number again.
+            if (const auto* done = std::get_if<RequestDone>(&event))
+                context.requests.open(done->request, Wait::commit);
             if (const auto* each = std::get_if<E>(&event)) found.push_back(*each);
         }
         return found;

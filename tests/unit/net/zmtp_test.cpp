@@ -66,6 +66,14 @@ TEST(Handshake, RejectsAnIncompatiblePeerEarly) {
     EXPECT_EQ(hear(greeting + ready), State::broken) << "both would wait";
 }
 
+TEST(Handshake, IgnoresTheCaseOfPropertyNamesButNotOfValues) {
+    std::string words = all_words();
+    words.replace(words.find("Socket-Type"), 11, "sOCKET-tYPE");
+    EXPECT_EQ(hear(words), State::whole);
+    words.back() = static_cast<char>(words.back() - 'A' + 'a');
+    EXPECT_EQ(hear(words), State::broken);
+}
+
 TEST(Header, SurvivesARoundTripForEachSize) {
     constexpr std::size_t huge = std::size_t{1} << (sizeof(std::size_t) < 8 ? 31 : 40);
     for (const std::size_t size : std::vector<std::size_t>{0, 1, 255, 256, 65'536, huge}) {

@@ -106,10 +106,7 @@ struct Serving : AmongOthers {
     TellingMailbox told;
     ClientSessionManager keeper{
         context, known, [this](const consensus::Command& command) { proposed.push_back(command); }};
-    ClientProxy desk{context,
-                     known,
-                     post,
-                     told,
+    ClientProxy desk{services, told,
                      [this](std::uint64_t number, const consensus::Command& command) {
                          return propose(number, command);
                      },
@@ -145,7 +142,7 @@ TEST(ClientProxy, RetriesARefusedProposalAndAllLaterOnes) {
     here.ask(Serving::create(client, 2, "/b"));
     EXPECT_TRUE(here.proposed.empty());
     here.refuses = false;
-    here.pass(here.desk.next_deadline() - here.context.now());
+    here.pass(here.run(here.desk, Timer::client_requests) - here.context.now());
     here.desk.on_turn();
     EXPECT_EQ(here.proposed.size(), 2u);
     here.decide();
@@ -183,7 +180,7 @@ TEST(ClientProxy, ResumesWhenTheSendQueueToTheLeaderDrains) {
     here.ask(Serving::create(client, 1, "/a"));
     here.ask(Serving::create(client, 2, "/b"));
     here.transport.is_full = false;
-    here.pass(here.desk.next_deadline() - here.context.now());
+    here.pass(here.run(here.desk, Timer::client_requests) - here.context.now());
     here.on_turn();
     const auto frames = here.sent<wire::Proposals>();
     ASSERT_EQ(frames.size(), 1u);

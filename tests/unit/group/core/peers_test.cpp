@@ -13,7 +13,8 @@ MemberId id(std::uint64_t number) {
 }
 
 TEST(Peers, BeyondTheBoundWhoWasHeardLongestAgoIsForgotten) {
-    Peers peers(16);
+    TimerTable timers;
+    Peers peers(16, timers);
     for (std::uint64_t i = 1; i <= 16; ++i) peers.introduce(id(i), {}, Nanos(i));
     peers.heard(id(1), {}, 1s);
     peers.introduce(id(17), {}, 2s);
@@ -24,7 +25,8 @@ TEST(Peers, BeyondTheBoundWhoWasHeardLongestAgoIsForgotten) {
 }
 
 TEST(Peers, BeyondTheBoundSeedsAndWhoAnsweredAreKeptLongest) {
-    Peers peers(3);
+    TimerTable timers;
+    Peers peers(3, timers);
     peers.add_target("tcp://10.0.0.1:1", 0s, true);
     peers.add_target("tcp://10.0.0.2:1", 0s).answered = true;
     peers.add_target("tcp://10.0.0.3:1", 0s);
@@ -37,7 +39,8 @@ TEST(Peers, BeyondTheBoundSeedsAndWhoAnsweredAreKeptLongest) {
 }
 
 TEST(Peers, OnlyAHigherVersionChangesAnAddressOrClearsItsDeath) {
-    Peers peers(16);
+    TimerTable timers;
+    Peers peers(16, timers);
     peers.locate(id(1), "tcp://10.0.0.1:1", 2s);
     peers.mark_dead(id(1), false, 4s);
     peers.locate(id(1), "tcp://10.0.0.2:1", 1s);

@@ -17,7 +17,7 @@ struct Appending : AmongOthers {
         clock.time.elapsed = context.time.elapsed;
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
         context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
-        appender.emplace(context, known, peers, post, clocks, *polls);
+        appender.emplace(services, clocks, *polls);
     }
     /// Returns the last command in the log.
     consensus::Command last() const {
@@ -85,7 +85,7 @@ TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
     here.enter(3);  // no leader has been elected yet
     here.polls.emplace(here.context, here.clocks, *here.known.machine,
                        [](const consensus::Command&) {});
-    Appender appender(here.context, here.known, here.peers, here.post, here.clocks, *here.polls);
+    Appender appender(here.services, here.clocks, *here.polls);
     const raft::Index before = here.length();
     consensus::Command resize = consensus::Resize{member(1), 7, 5};
     Payload bytes;

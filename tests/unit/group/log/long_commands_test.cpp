@@ -22,7 +22,7 @@ struct LongCommands : AmongOthers, ::testing::Test {
         pump();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
         context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
-        appender.emplace(context, known, peers, post, clocks, *polls);
+        appender.emplace(services, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
 
@@ -58,7 +58,7 @@ TEST_F(LongCommands, RetryForwardsThePreparedCopyWithoutEncodingItAgain) {
 TEST_F(LongCommands, EachIterationProposesClientRequestsUpToTheCopyBudgetButAtLeastOne) {
     std::size_t proposed = 0;
     ClientProxy desk(
-        context, known, post, mailbox,
+        services,
         [&](std::uint64_t, consensus::Command&) {
             ++proposed;
             context.copy_budget.charge(100);

@@ -18,7 +18,7 @@ struct Member : AmongOthers {
         watch.entered();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
         context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
-        appender.emplace(context, known, peers, post, clocks, *polls);
+        appender.emplace(services, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
     /// Makes this member a follower of member 2 in a new term.
@@ -195,7 +195,11 @@ TEST(Proposer, RegistryChangeFailsIfNoLeaderAppears) {
     io::SendTransaction given_up = creation_of("/b", 8);
     here.proposer.change_registry(given_up);
     here.proposer.left();
-    EXPECT_EQ(here.only_error(), ErrorCode::no_quorum) << "another incarnation has other nodes";
+    here.context.requests.fail_all(LifeEvent::abandon);
+    const std::vector<RequestDone> failed = here.told<RequestDone>();
+    const auto outcome = std::ranges::find(failed, RequestId{8}, &RequestDone::request);
+    ASSERT_NE(outcome, failed.end());
+    EXPECT_EQ(outcome->error->code, ErrorCode::no_quorum) << "another incarnation has other nodes";
 }
 
 TEST(Proposer, RejectsTheRetryOfAnUndecodableCommand) {

@@ -57,7 +57,7 @@ struct Replicating : AmongOthers {
     std::size_t states_sent = 0;
     Proposer proposer{context, known, watch};
     Syncs syncs{context, [](std::uint64_t) {}};
-    SyncHandler sync_handler{context, known, post, syncs};
+    SyncHandler sync_handler{services, syncs};
     std::optional<RaftDriver> replica;
 };
 

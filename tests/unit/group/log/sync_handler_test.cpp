@@ -22,7 +22,7 @@ struct Leading : AmongOthers {
         }
     }
     Syncs own{context, [this](std::uint64_t round) { keeper.asked(context.self, round); }};
-    SyncHandler keeper{context, known, post, own};
+    SyncHandler keeper{services, own};
 };
 
 TEST(SyncHandler, RepliesWithTheRequestersRoundAndTheCommitIndex) {

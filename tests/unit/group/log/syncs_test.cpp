@@ -36,7 +36,7 @@ TEST(Syncs, ShareOneQueryAndCompleteWhenItsIndexIsApplied) {
     const auto answers = here.told<RequestDone>();
     EXPECT_EQ(requests_of(answers), (std::vector<RequestId>{1, 2}));
     EXPECT_EQ(answers[0].index, 41u);
-    EXPECT_EQ(here.syncs.next_deadline(), base::never);
+    EXPECT_EQ(here.run(here.syncs, Timer::syncs), base::never);
 }
 
 TEST(Syncs, ReturnABackupsTicketOnlyWhenTheLeadersIndexIsApplied) {
@@ -90,7 +90,7 @@ TEST(Syncs, RepeatAnUnansweredQuery) {
     Syncing here;
     here.syncs.ask(1);
     here.syncs.on_turn();
-    here.pass(here.syncs.next_deadline() - here.context.now());
+    here.pass(here.run(here.syncs, Timer::syncs) - here.context.now());
     here.syncs.on_turn();
     ASSERT_EQ(here.asked.size(), 2u);
     here.syncs.answered(here.asked[1], 7);

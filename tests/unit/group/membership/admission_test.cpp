@@ -23,7 +23,7 @@ struct Leader : AmongOthers {
         watch.begins_to_lead();
         for (std::uint32_t i = 2; i <= founders; ++i) meet(i);
         admission.emplace(
-            context, known, post, detection, peers, watch, sizes,
+            services, detection, watch, sizes,
             [this](const consensus::Command& command) { proposed.push_back(command); });
     }
     /// Handles a join request from member `number`, and returns the reply.

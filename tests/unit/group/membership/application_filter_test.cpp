@@ -27,7 +27,7 @@ struct InApplication : AmongOthers {
         return filter.accepts_beacon(hello.header, {std::get<wire::Hello>(hello.body).self, {}});
     }
 
-    ApplicationFilter filter{context, known, peers, post};
+    ApplicationFilter filter{services};
     const IncarnationId other{7, 7};
 };
 

@@ -19,8 +19,7 @@ struct Watching : AmongOthers {
         detection.probe_answered({endpoint_of(number), answer});
     }
     std::vector<MemberId> dead;
-    FailureDetector detection{context, known,     peers,
-                              post,    transport, [this](MemberId id) { dead.push_back(id); }};
+    FailureDetector detection{services, [this](MemberId id) { dead.push_back(id); }};
 };
 
 TEST(FailureDetector, ARefusedConnectionProvesASuspectDead) {
@@ -39,14 +38,14 @@ TEST(FailureDetector, KeepsProbingASuspectThatAcceptsConnectionsUntilItSendsAFra
     here.pass(1ms);
     here.detection.suspect(member(2));
     here.answer(2, ProbeAnswer::connected);
-    here.pass(here.detection.next_deadline() - here.context.now());
+    here.pass(here.run(here.detection, Timer::probes) - here.context.now());
     here.detection.on_turn();
     EXPECT_EQ(here.transport.probed.size(), 2u);
     here.answer(2, ProbeAnswer::connected);
     here.peers.heard(member(2), {}, here.context.now());
     here.detection.on_turn();
     EXPECT_FALSE(here.detection.suspects(member(2)));
-    EXPECT_EQ(here.detection.next_deadline(), base::never);
+    EXPECT_EQ(here.run(here.detection, Timer::probes), base::never);
     EXPECT_TRUE(here.dead.empty());
 }
 

@@ -41,14 +41,14 @@ struct Outsider : AmongOthers {
         founding.check_invariants();
     }
     std::vector<IncarnationId> entered;
-    StateFetch fetch{context, known, peers, post, watch, promises};
-    Founding founding{
-        context, known, peers, post, promises, fetch, [this](auto snapshot, auto machine, Nanos) {
-            entered.push_back(machine->founding().incarnation);
-            known.machine = std::move(machine);
-            known.raft = std::make_unique<Raft>(raft_options(), context.time, snapshot);
-            founding.reset();
-        }};
+    StateFetch fetch{services, watch};
+    Founding founding{services, fetch, [this](auto snapshot, auto machine, Nanos) {
+                          entered.push_back(machine->founding().incarnation);
+                          known.machine = std::move(machine);
+                          known.raft =
+                              std::make_unique<Raft>(raft_options(), context.time, snapshot);
+                          founding.reset();
+                      }};
 };
 
 TEST(Founding, IncludesAllMembersThatAccept) {

@@ -39,8 +39,7 @@ struct Newcomer : AmongOthers {
         return joining.answered(from(2), reply);
     }
     int entered = 0;
-    Joining joining{context, known,    peers,
-                    post,    promises, [this](auto, auto, Nanos) { ++entered; }};
+    Joining joining{services, [this](auto, auto, Nanos) { ++entered; }};
 };
 
 TEST(Joining, SendsTheJoinRequestToTheLeaderOfTheOlderIncarnation) {

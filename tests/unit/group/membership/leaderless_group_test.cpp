@@ -20,8 +20,8 @@ struct Guest : AmongOthers {
     /// Handles a HelloReply from peer `number`. Returns true if the peer is new.
     bool meets(std::uint64_t number) { return company.met(from(number), meet(number)); }
 
-    LeaderlessGroup company{context, known, peers, post, detection};
-    Properties properties{context, known, post, company, [](const consensus::Command&) {}};
+    LeaderlessGroup company{services, detection};
+    Properties properties{services, company, [](const consensus::Command&) {}};
 };
 
 TEST(LeaderlessGroup, ReportsANewPeerOnce) {

@@ -31,18 +31,10 @@ struct Stranger : AmongOthers {
         return hellos.at(0).body;
     }
 
-    Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
-    PeerDiscovery introductions{context,
-                                known,
-                                peers,
-                                post,
-                                transport,
-                                promises,
-                                detection,
-                                watch,
-                                sizes,
-                                joining,
-                                [](IncarnationId) { return wire::Seniority{}; }};
+    Joining joining{services, [](auto, auto, Nanos) {}};
+    PeerDiscovery introductions{services, detection,
+                                watch,    sizes,
+                                joining,  [](IncarnationId) { return wire::Seniority{}; }};
 };
 
 TEST(PeerDiscovery, AcceptOnlyAReplyWithTheHellosNonce) {
@@ -137,7 +129,8 @@ TEST(HelloScheduler, RepeatsARequestedHelloOrAChallengeOncePerHeartbeat) {
     Stranger here;
     for (int heartbeat = 0; heartbeat < 2; ++heartbeat) {
         for (int i = 0; i < 10; ++i) {
-            here.introductions.verify(Stranger::endpoint_of(2));
+            here.peers.request_reply(Stranger::endpoint_of(2), here.context.now(),
+                                     here.context.now() - here.context.timing().heartbeat);
             here.introductions.hellos().challenge(Stranger::endpoint_of(3), 7);
             here.introductions.on_turn();
         }
@@ -175,7 +168,7 @@ TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
         here.pass(10s);
     }
     here.introductions.on_turn();
-    EXPECT_GT(here.introductions.next_deadline(), here.context.now());
+    EXPECT_GT(here.context.timers.at(Timer::hellos), here.context.now());
 }
 
 TEST(PeerDiscovery, ALeaderOfAPairDialsAnotherLeaderOfItsIncarnation) {
@@ -203,7 +196,7 @@ TEST(PeerDiscovery, ASoleVoterOfAPairSendsHellosToAFullMemberInItsRoster) {
     here.watch.entered();
     here.meet(2);
     here.peers.add_target(Stranger::endpoint_of(2), here.context.now());
-    Pair pair{here.context, here.known, here.peers, here.detection, here.watch, [](const auto&) {}};
+    Pair pair{here.services, here.detection, here.watch, [](const auto&) {}};
     for (int round = 0; round < 3; ++round) {
         here.pass(here.context.timing().election_max);
         pair.on_turn(false);

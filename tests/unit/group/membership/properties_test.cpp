@@ -15,8 +15,8 @@ struct Showing : AmongOthers {
     Showing() : AmongOthers(3) { enter(); }
 
     std::vector<consensus::Command> proposed;
-    LeaderlessGroup company{context, known, peers, post, detection};
-    Properties properties{context, known, post, company, [this](const consensus::Command& command) {
+    LeaderlessGroup company{services, detection};
+    Properties properties{services, company, [this](const consensus::Command& command) {
                               proposed.push_back(command);
                           }};
 };

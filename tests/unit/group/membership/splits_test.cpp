@@ -17,9 +17,8 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
     rival.leader = consensus::member(7);
     rival.quorum = rival.lease = true;
     rival.seniority = wire::Seniority{.age = std::chrono::hours(1), .size = 3};
-    const AgeTracker ages(here.context, here.known, here.peers, here.post, nullptr);
-    Rivals rivals(here.context, here.known, here.peers, here.watch, ages, here.sizes,
-                  here.clocks.wall());
+    const AgeTracker ages(here.services, nullptr);
+    Rivals rivals(here.services, here.watch, ages, here.sizes, here.clocks.wall());
     wire::Header from;
     from.sender = rival.leader;
     const auto hear_both_leaders = [&] {

@@ -23,7 +23,7 @@ struct LateReceiver : AmongOthers {
         known.machine->apply(1, consensus::encode(consensus::Leave{consensus::member(id), reason}));
         messages.on_member_left({consensus::record(id), reason});
     }
-    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+    Messages messages{services, [](MemberId, const wire::AppMessage&) {}};
 };
 
 TEST(LateMessages, AreReportedLostIfTheSenderLeftWithoutSendingItsMessageCount) {

@@ -25,7 +25,7 @@ struct Talker : AmongOthers {
         frame.messages.push_back({Address::group, 0, Payload(std::move(text))});
         return frame;
     }
-    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+    Messages messages{services, [](MemberId, const wire::AppMessage&) {}};
 };
 
 TEST(Messages, AreBatchedIntoOneFramePerReceiver) {

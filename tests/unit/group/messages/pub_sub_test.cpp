@@ -30,8 +30,8 @@ struct Reader : AmongOthers {
     }
     using Topics = std::vector<std::string>;
     RequestId request = 0;
-    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
-    FilterGrants grants{context, known, peers, post};
+    Messages messages{services, [](MemberId, const wire::AppMessage&) {}};
+    FilterGrants grants{services};
     PubSub news{context, messages, grants};
 };
 

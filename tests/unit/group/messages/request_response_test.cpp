@@ -33,8 +33,7 @@ struct Asker : AmongOthers {
         return answers[0].error->code;
     }
 
-    Messages messages{context, known, peers, post,
-                      [this](MemberId from, const wire::AppMessage& message) {
+    Messages messages{services, [this](MemberId from, const wire::AppMessage& message) {
                           questions.arrived(from, message);
                       }};
     RequestResponse questions{context, known, messages};
@@ -61,10 +60,10 @@ TEST(RequestResponse, TimeOutWithoutAnAnswer) {
     here.ask(7, 300ms);
     here.questions.on_heartbeat();
     EXPECT_TRUE(here.told<RequestDone>().empty());
-    here.pass(here.questions.next_deadline() - here.context.now());
+    here.pass(here.run(here.questions, Timer::questions) - here.context.now());
     here.questions.on_heartbeat();
     EXPECT_EQ(here.only_error(), ErrorCode::timeout);
-    EXPECT_EQ(here.questions.next_deadline(), base::never);
+    EXPECT_EQ(here.run(here.questions, Timer::questions), base::never);
 }
 
 TEST(RequestResponse, FailWhenTheReceiverLeaves) {

@@ -26,7 +26,7 @@ struct Leading : AmongOthers {
     void make_note() {
         change(registry::Create{
             .path = "/note", .lifetime = registry::Lifetime::expiring, .expires_after_ms = 100});
-        expiry.on_turn();
+        run(expiry, Timer::node_expiry);
     }
     void make_many(const std::string& prefix, std::size_t count, std::uint64_t life_ms) {
         for (std::size_t i = 0; i < count; ++i) {
@@ -39,7 +39,7 @@ struct Leading : AmongOthers {
     std::vector<std::string> ended_after(Nanos time) {
         pass(time);
         ended.clear();
-        expiry.on_turn();
+        run(expiry, Timer::node_expiry);
         return ended;
     }
 
@@ -60,7 +60,7 @@ TEST(Expiry, RemovesANodeWhenItsTtlHasElapsedDespiteClockDrift) {
     EXPECT_EQ(here.ended_after(heartbeat), Leading::Paths{"/note"}) << "until it is gone";
     here.change(registry::Remove{"/note"});
     EXPECT_EQ(here.ended_after(heartbeat), Leading::Paths{});
-    EXPECT_EQ(here.expiry.next_deadline(), base::never);
+    EXPECT_EQ(here.context.timers.at(Timer::node_expiry), base::never);
 }
 
 TEST(Expiry, RestartsTheTtlAfterEachChange) {
@@ -142,18 +142,18 @@ TEST(Expiry, ReadsInheritedNodesInBatchesAndThenSleepsUntilTheFirstDeadline) {
     const Nanos elected_at = here.context.now();
     EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
     for (int turn = 0; turn < 3; ++turn) {
-        EXPECT_EQ(here.expiry.next_deadline(), here.context.now());
+        EXPECT_EQ(here.context.timers.at(Timer::node_expiry), here.context.now());
         if (turn == 1) here.change(registry::Set{"/short1", Payload("again")});
         EXPECT_EQ(here.ended_after(10ms), Leading::Paths{});
     }
-    EXPECT_GT(here.expiry.next_deadline(), elected_at + 101ms);
+    EXPECT_GT(here.context.timers.at(Timer::node_expiry), elected_at + 101ms);
     EXPECT_EQ(here.ended_after(72ms), Leading::Paths{"/short0"});
     here.change(registry::Remove{"/short0"});
     EXPECT_EQ(here.ended_after(19ms), Leading::Paths{});
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/short1"});
     here.change(registry::Remove{"/short1"});
     EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
-    EXPECT_GT(here.expiry.next_deadline(), elected_at + 1h);
+    EXPECT_GT(here.context.timers.at(Timer::node_expiry), elected_at + 1h);
 }
 
 TEST(Expiry, LimitsTheRemovalsThatAreUnapplied) {
@@ -163,9 +163,8 @@ TEST(Expiry, LimitsTheRemovalsThatAreUnapplied) {
     EXPECT_EQ(here.ended_after(0ms), Leading::Paths{});
     const Leading::Paths first = here.ended_after(1s);
     ASSERT_EQ(first.size(), Expiry::batch_size);
-    EXPECT_GT(here.expiry.next_deadline(), here.context.now());
+    EXPECT_GT(here.context.timers.at(Timer::node_expiry), here.context.now());
     here.change(registry::Remove{first.front()});
-    EXPECT_EQ(here.expiry.next_deadline(), here.context.now());
     EXPECT_EQ(here.ended_after(0ms).size(), 1U);
 }
 

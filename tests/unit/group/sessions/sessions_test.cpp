@@ -47,7 +47,7 @@ struct Plant : AmongOthers {
 struct Holder : Plant {
     ShowingMailbox shown;
     std::vector<wire::KeepSession> asked;
-    SessionLease lease{context, known, shown,
+    SessionLease lease{services_with(shown),
                        [this](const wire::KeepSession& ask) { asked.push_back(ask); }};
 };
 
@@ -58,7 +58,7 @@ TEST(SessionLease, IsRequestedOnlyWhileTheMemberHasALock) {
     here.lease.publish();
     EXPECT_EQ(here.shown.session, here.known.session_of(here.context.self));
     EXPECT_TRUE(here.asked.empty());
-    EXPECT_EQ(here.lease.next_deadline(), base::never);
+    EXPECT_EQ(here.run(here.lease, Timer::session_lease), base::never);
     here.take_lock(1);
     here.lease.on_turn();
     here.lease.on_turn();
@@ -81,7 +81,7 @@ TEST(SessionLease, IsMeasuredFromTheTimeOfTheRequest) {
     EXPECT_LE(here.shown.until, asked + 100ms);
     here.lease.answered({asked, session + 1, 140ms});
     EXPECT_LE(here.shown.until, asked + 100ms) << "of another session";
-    here.pass(here.lease.next_deadline() - here.context.now());
+    here.pass(here.run(here.lease, Timer::session_lease) - here.context.now());
     here.pass(100ms);
     here.lease.on_turn();
     EXPECT_EQ(here.shown.until, base::long_ago) << "its end is shown";
@@ -101,10 +101,9 @@ TEST(SessionLease, EndsImmediatelyWhenWithdrawn) {
 struct Keeper : Plant {
     std::vector<consensus::Command> proposed;
     ShowingMailbox shown;
-    SessionLease own{context, known, shown, [](const wire::KeepSession&) {}};
+    SessionLease own{services_with(shown), [](const wire::KeepSession&) {}};
     MemberSessionManager keeper{
-        context, known, post, own,
-        [this](const consensus::Command& command) { proposed.push_back(command); }};
+        services, own, [this](const consensus::Command& command) { proposed.push_back(command); }};
 
     /// Requests a session lease for member `who`. Returns the response, or nullopt if none is sent.
     std::optional<wire::SessionKept> ask(std::uint64_t who, raft::Term applied) {

@@ -30,8 +30,7 @@ struct Observed : AmongOthers {
     Observed() : AmongOthers(3) {}
 
     NotingMetrics shown;
-    DiagnosticsCollector observation{context,   known,     peers, post,
-                                     transport, detection, watch, shown};
+    DiagnosticsCollector observation{services_with(shown), detection, watch};
 };
 
 TEST(DiagnosticsCollector, PublishesTheLeadersStateAndPeers) {

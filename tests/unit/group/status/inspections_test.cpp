@@ -18,7 +18,7 @@ struct Asked : AmongOthers {
         watch.entered();
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
         context.options.level = known.machine->level();  // Keeps RaiseLevel out of the log.
-        appender.emplace(context, known, peers, post, clocks, *polls);
+        appender.emplace(services, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
     /// Receives `question` from a non-member, and returns the immediate responses.
@@ -44,17 +44,17 @@ struct Asked : AmongOthers {
     Forwarder forwarder{known, post, [](std::uint64_t) {}};
     Proposer proposer{context, known, watch};
     RecentPolls recorder{context, known};
-    Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
-    StateFetch fetch{context, known, peers, post, watch, promises};
-    Founding founding{context, known, peers, post, promises, fetch, [](auto, auto, Nanos) {}};
-    LoneFounding lone_founding{context, known, peers, founding, pair};
-    MissingMembers missing{context, known, peers, watch};
+    Pair pair{services, detection, watch, [](const consensus::Command&) {}};
+    StateFetch fetch{services, watch};
+    Founding founding{services, fetch, [](auto, auto, Nanos) {}};
+    LoneFounding lone_founding{services, founding, pair};
+    MissingMembers missing{services, watch};
     std::vector<std::function<void()>> syncs;
     Inspections::Sync sync = [this](Nanos, std::function<void()> on_synced) {
         syncs.push_back(std::move(on_synced));
     };
     Inspections inspections{
-        context, known, post, proposer, lone_founding, elections, recorder, missing, sync, [] {
+        services, proposer, lone_founding, elections, recorder, missing, sync, [] {
             GroupStatus status;
             status.term = 7;
             return status;
@@ -82,13 +82,13 @@ TEST(Inspections, AreRateLimited) {
     Nanos took{};
     for (; answered < asked && took < 1s; took += 1ms) {
         here.pass(1ms);
-        EXPECT_LE(here.inspections.next_deadline(), here.context.now());
+        EXPECT_LE(here.context.timers.at(Timer::inspections), here.context.now());
         here.inspections.on_turn();
         answered += here.sent<wire::Inspection>().size();
     }
     EXPECT_EQ(answered, asked);
     EXPECT_GT(took, 20ms);
-    EXPECT_EQ(here.inspections.next_deadline(), base::never);
+    EXPECT_EQ(here.context.timers.at(Timer::inspections), base::never);
 }
 
 TEST(Inspections, AreDroppedWhenTheQueueIsFull) {
@@ -142,12 +142,12 @@ TEST(Inspections, AnswerALinearizableReadOnlyAfterItsSync) {
 
     here.pass(10ms);
     EXPECT_TRUE(here.ask(question).empty());
-    EXPECT_EQ(here.inspections.next_deadline(), here.context.now() + 900ms);
+    EXPECT_EQ(here.context.timers.at(Timer::inspections), here.context.now() + 900ms);
     here.pass(900ms);
     here.inspections.on_turn();
     const auto failed = std::get<RequestDone>(here.sent<wire::Inspection>().at(0).body.answer);
     EXPECT_EQ(failed.error.value().code, ErrorCode::no_quorum);
-    EXPECT_EQ(here.inspections.next_deadline(), base::never);
+    EXPECT_EQ(here.context.timers.at(Timer::inspections), base::never);
 }
 
 TEST(Inspections, BeginWithASmallPageIfTheClientAllowsIt) {

@@ -28,7 +28,7 @@ struct Follower : AmongOthers {
             pass(context.timing().heartbeat);
         }
     }
-    SeatWatch seats{context, known, peers, detection, watch};
+    SeatWatch seats{services, detection, watch};
 };
 
 TEST(SeatWatch, AdoptsTheLeadersCountOfToleratedFailuresOnlyAfterSustainedHeartbeats) {

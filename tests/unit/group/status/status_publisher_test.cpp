@@ -39,24 +39,32 @@ struct ShownBoard : AmongOthers {
     void lead() {
         enter();
         watch.entered();
+        context.status_changed();
         leadership.data().take_over();
     }
 
+    /// Takes the loop's steps that publish.
+    void publish() {
+        const Nanos until = leadership.shorten();
+        board.publish();
+        leadership.extend(until);
+    }
+
     ShownThings shown;
-    SeatWatch seats{context, known, peers, detection, watch};
-    Leadership leadership{context, known, shown};
+    SeatWatch seats{services, detection, watch};
+    Leadership leadership{services_with(shown)};
     DiskWatch disk{context};
-    StatusPublisher board{context, known, transport,          watch, seats, leadership,
-                          disk,    shown, [](GroupStatus&) {}};
+    StatusPublisher board{services_with(shown), watch, seats,
+                          leadership,           disk,  [](GroupStatus&) {}};
 };
 
 TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {
     ShownBoard here;
-    here.board.publish();
+    here.publish();
     EXPECT_EQ(here.shown.status.state, State::outside);
     here.lead();
     here.shown.order.clear();
-    here.board.publish();
+    here.publish();
     EXPECT_EQ(here.shown.order, (std::vector<std::string>{"registry", "status", "lease"}));
     EXPECT_EQ(here.shown.status.state, State::leader);
     EXPECT_EQ(here.shown.status.term, here.known.term());
@@ -65,25 +73,37 @@ TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {
 TEST(StatusPublisher, WithdrawsALeaseAtOnce) {
     ShownBoard here;
     here.lead();
-    here.board.publish();
+    here.publish();
     ASSERT_GT(here.shown.lease, here.context.time.elapsed);
-    here.board.withdraw_lease(here.shown.lease + 1s);
+    here.leadership.withdraw(here.shown.lease + 1s);
     EXPECT_GT(here.shown.lease, here.context.time.elapsed) << "it ends before that anyway";
-    here.board.withdraw_lease();
+    here.leadership.withdraw();
     EXPECT_EQ(here.shown.lease, base::long_ago);
+}
+
+TEST(Leadership, ExplainsWhyALeaderHasLongBeenWithoutTheLease) {
+    ShownBoard here;
+    here.lead();
+    here.leadership.resign(1h);
+    here.publish();
+    EXPECT_EQ(here.shown.lease, base::long_ago);
+    EXPECT_EQ(here.leadership.waiting_for(), "") << "every new leader waits briefly";
+    here.pass(here.context.timing().election_max);
+    EXPECT_TRUE(here.leadership.waiting_for().starts_with(
+        "for the lease, because the component has resigned"));
 }
 
 TEST(StatusPublisher, PublishesTheRegistryOnlyWhenItHasChanged) {
     ShownBoard here;
     here.lead();
-    here.board.publish();
+    here.publish();
     here.shown.order.clear();
-    here.board.publish();
+    here.publish();
     EXPECT_TRUE(here.shown.order.empty());
     const consensus::ChangeRegistry change{
         .from = consensus::member(1), .request = 1, .parts = {registry::Create{.path = "/limit"}}};
     here.known.machine->apply(100, consensus::encode(change));
-    here.board.publish();
+    here.publish();
     EXPECT_EQ(here.shown.order, std::vector<std::string>{"registry"});
     EXPECT_NE(here.shown.tree.find("/limit"), nullptr);
 }
@@ -91,15 +111,15 @@ TEST(StatusPublisher, PublishesTheRegistryOnlyWhenItHasChanged) {
 TEST(StatusPublisher, PublishesNoRegistryChangeUntilTheMemberHasJoined) {
     ShownBoard here;
     here.lead();
-    here.board.publish();
+    here.publish();
     here.live_through({LifeEvent::enter});
     const consensus::ChangeRegistry change{
         .from = consensus::member(1), .request = 1, .parts = {registry::Create{.path = "/limit"}}};
     here.known.machine->apply(100, consensus::encode(change));
-    here.board.publish();
+    here.publish();
     EXPECT_EQ(here.shown.tree.find("/limit"), nullptr);
     here.context.life.apply(LifeEvent::join);
-    here.board.publish();
+    here.publish();
     EXPECT_NE(here.shown.tree.find("/limit"), nullptr);
 }
 

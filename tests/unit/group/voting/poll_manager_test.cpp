@@ -46,7 +46,7 @@ TEST(PollManager, AppendsABatchedVoteWithinAHeartbeatInterval) {
     leader.group.ask(Voting::majority);
     leader.keeper.opened(leader.open_poll());
     leader.keeper.collect({poll(1), member(2), true});
-    const Nanos due = leader.keeper.next_deadline(true);
+    const Nanos due = leader.context.timers.at(Timer::polls);
     EXPECT_LT(due, leader.context.now() + leader.context.timing().heartbeat);
     leader.pass(due - leader.context.now());
     leader.keeper.on_turn();
@@ -71,7 +71,9 @@ TEST(PollManager, BuffersTheVotesAfterTheDecidingOne) {
     leader.pass(leader.context.timing().heartbeat);
     leader.keeper.on_turn();
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 2u);
-    EXPECT_EQ(leader.keeper.next_deadline(false), base::never);
+    EXPECT_GT(leader.run(leader.keeper, Timer::polls),
+              leader.context.now() + leader.context.timing().heartbeat)
+        << "no vote is buffered";
 }
 
 TEST(PollManager, AppendsAResentVoteAgainUntilItIsCounted) {
@@ -101,7 +103,7 @@ TEST(PollManager, ExpiresAPollAtItsTimeoutAndRetriesUntilItCloses) {
     leader.keeper.on_turn();
     EXPECT_EQ(leader.appended<consensus::ExpirePoll>().size(), 1u);
     leader.keeper.closed(poll(1));
-    EXPECT_EQ(leader.keeper.next_deadline(true), base::never);
+    EXPECT_EQ(leader.run(leader.keeper, Timer::polls), base::never);
 }
 
 TEST(PollManager, DropsAVoteThatArrivesAfterTheDeadline) {
@@ -139,7 +141,7 @@ TEST(PollManager, TakesOverTheOpenPollsOfThePreviousLeader) {
     PollManager later(member_1.context, member_1.clocks, member_1.group.machine,
                       [](const consensus::Command&) {});
     later.on_turn();
-    EXPECT_EQ(later.next_deadline(true), member_1.context.now() + 1s);
+    EXPECT_EQ(member_1.run(later, Timer::polls), member_1.context.now() + 1s);
 }
 
 TEST(PollManager, CountsUnappliedPollsAgainstTheLimit) {

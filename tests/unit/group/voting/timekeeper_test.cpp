@@ -31,7 +31,7 @@ struct Timed : AmongOthers {
     }
     ShownTime shown;
     int strayed = 0;
-    Timekeeper timekeeper{context, known, group_clock, clocks.wall(), shown, [this] { ++strayed; }};
+    Timekeeper timekeeper{services_with(shown), group_clock, clocks.wall(), [this] { ++strayed; }};
 };
 
 TEST(Timekeeper, LeaderDefinesGroupTimeAndSendsItToFollowers) {

@@ -1,0 +1,73 @@
+// The front class of everything that members send to each other outside the log: messages,
+// questions, published topics and mirrors.
+//
+// It needs:
+// - log: whether a leader can be addressed;
+// - membership: a Hello behind the queued messages, whose reply acknowledges them;
+// - lease: a receiver for the standby group's topics.
+#pragma once
+
+#include "group/core/subsystem.h"
+#include "group/messages/hand_over_delay.h"
+#include "group/messages/mirrors.h"
+#include "group/messages/pub_sub.h"
+#include "group/messages/request_response.h"
+
+namespace quorate::group {
+
+class MessageSubsystem final : public Subsystem {
+public:
+    MessageSubsystem(const Services& services, LogSubsystem& log, MembershipSubsystem& membership,
+                     LeaseSubsystem& lease);
+
+    // ---- offers ----
+    /// Counts and orders each peer's messages, which membership needs when a peer comes or goes.
+    Messages& direct() { return messages_; }
+    /// See HandOverDelay.
+    bool holds_back(const raft::Outgoing& outgoing) { return hand_over_.hold(outgoing); }
+    bool has_mirrors() const { return mirrors_.is_in_use(); }
+    io::MirrorsState required_mirrors() const { return mirrors_.required_state(); }
+
+    /// Handles a HelloReply. Returns false unless it acknowledges the messages before a hand-over.
+    bool acknowledge(MemberId from, std::uint64_t nonce) {
+        if (!hand_over_.acknowledge(from, nonce)) return false;
+        wake();
+        return true;
+    }
+
+    // ---- inputs ----
+    void handle(io::SendToGroup& command);
+    void handle(io::SendToLeader& command);
+    void handle(io::SendToMember& command);
+    void handle(io::Ask& command);
+    void handle(io::Answer& command) { questions_.answer(command); }
+    void handle(io::Publish& command, const Intake& intake);
+    void handle(const io::Subscribe& command) { news_.subscribe(command); }
+    void handle(const wire::Header& from, const wire::AppMessages& frame);
+    void handle(const wire::Header& from, const wire::TopicFilter& frame);
+    void handle(const wire::Header& from, const wire::MirrorRequest& frame);
+    void handle(const wire::Header& from, const wire::MirrorBlock& frame);
+    void handle(const consensus::RosterJoined& effect);
+
+    // ---- steps ----
+    void send_blocks() { mirrors_.on_turn(); }
+    void member_ends() override;
+    void incarnation_ends(LifeEvent ending) override;
+    void stalled(Nanos) override { messages_.on_local_stall(); }
+    void on_heartbeat() override;
+
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
+private:
+    bool has_shared_input() const override { return has_mirrors(); }
+    void run() override;
+    LogSubsystem& log_;
+    Messages messages_;
+    HandOverDelay hand_over_;
+    RequestResponse questions_{context_, group_, messages_};
+    FilterGrants filter_grants_{*this};
+    PubSub news_{context_, messages_, filter_grants_};
+    Mirrors mirrors_{*this};
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,17 @@
+// Encodes Raft's messages. raft_reader.cpp decodes them.
+#pragma once
+
+#include <wire.capnp.h>
+
+#include <cstddef>
+
+#include "wire/frame.h"
+
+namespace quorate::wire {
+
+/// Returns an upper bound on the words of the message's lists, payloads and clock samples.
+std::size_t raft_words(const RaftFrame& frame);
+void write_raft(schema::wire::Frame::Body::Builder body, const RaftFrame& frame);
+void write_tick(schema::wire::Tick::Builder to, const Tick& tick);
+
+}  // namespace quorate::wire

@@ -1,0 +1,35 @@
+// The text utilities of src/support.
+#include <gtest/gtest.h>
+
+#include "support/hex.h"
+#include "support/host_text.h"
+
+namespace quorate::support {
+namespace {
+
+TEST(Hex, PadsToTheWidthAndNeverTruncates) {
+    std::string text;
+    append_hex(text, 0, 1);
+    append_hex(text += ' ', 0xa, 4);
+    append_hex(text += ' ', UINT64_MAX, 1);
+    append_hex(text += ' ', 0x2f, 2, upper_case_hex);
+    EXPECT_EQ(text, "0 000a ffffffffffffffff 2F");
+}
+
+TEST(HostIn, RemovesTheSchemeThePortAndBrackets) {
+    EXPECT_EQ(host_in("tcp://relay:5600"), "relay");
+    EXPECT_EQ(host_in("tcp://[fe80::1%eth0]:5600"), "fe80::1%eth0");
+    EXPECT_EQ(host_in("10.0.0.7:0"), "10.0.0.7");
+    EXPECT_EQ(host_in(""), "");
+}
+
+TEST(IsLoopback, AcceptsEveryNotationAndNoSimilarName) {
+    for (const char* host : {"localhost", "127.9.0.1", "::1", "[::1]", "::ffff:127.0.0.1"})
+        EXPECT_TRUE(is_loopback(host)) << host;
+    for (const char* host : {"", "*", "0.0.0.0", "::", "128.0.0.1", "::ffff:10.0.0.7",
+                             "127.0.0.1.example", "::ffff:127.example", "localhost.example"})
+        EXPECT_FALSE(is_loopback(host)) << host;
+}
+
+}  // namespace
+}  // namespace quorate::support
