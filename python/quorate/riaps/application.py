@@ -4,7 +4,7 @@ import zlib
 from collections import deque
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import Final, Protocol
+from typing import Final
 
 import quorate
 
@@ -15,12 +15,6 @@ from .ports import MAX_QUEUED, Inbox, Port, checked
 # The name of the advert that lists a member's rep, srv and ans ports.
 _SERVERS: Final = "riaps-servers"
 _MEMBER_EVENTS: Final = {quorate.Joined, quorate.MemberJoined, quorate.MemberChanged, quorate.MemberLeft}
-
-
-class Exchange(Protocol):
-    """Handles the events that concern request ports. It is called with the loop's lock held."""
-
-    def handle(self, event: quorate.Event) -> None: ...
 
 
 class Application:
@@ -34,7 +28,8 @@ class Application:
         self.loop = loop
         self.core = core
         self.subscribers: dict[str, list[Callable[[quorate.News], None]]] = {}
-        self.exchange: Exchange | None = None
+        # Gets the events that concern request ports, with the loop's lock held.
+        self.to_request_ports: Callable[[quorate.Event], None] = lambda _: None
         self._uuid = uuid
         self._on_peer = on_peer
         self._peers: set[str] = set()
@@ -94,8 +89,7 @@ class Application:
             before, self._peers = self._peers, set(self.shown("uuid")) - {self._uuid}
             for uuid in before ^ self._peers:
                 self._calls.append(partial(self._on_peer, "off" if uuid in before else "on", uuid))
-        if self.exchange:
-            self.exchange.handle(event)
+        self.to_request_ports(event)
 
 
 def _short(channel: str) -> str:

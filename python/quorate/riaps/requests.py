@@ -74,7 +74,7 @@ class Exchange:
         self.servers: list[Server] = []
         self.asked: dict[int, tuple[str, _Peer]] = {}  # the recipient of each open question, by request id
         self.departed: set[str] = set()  # the members that have left, as long as a port remembers them
-        application.exchange = self
+        application.to_request_ports = self.handle
 
     def handle(self, event: quorate.Event) -> None:
         if type(event) is quorate.RequestDone:
