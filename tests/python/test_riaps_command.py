@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from members import Program, free_beacon, until
+from members import PATIENCE, Program, free_beacon, until
 
 import quorate
 from quorate.riaps import BuildError
@@ -26,9 +26,13 @@ app Plant {
     component Sensor(side) { rep port : (Q, R); }
     component Relay(side) { timer clock 50; req port : (Q, R); }
     component Broken { }
+    device Inverter in C++ { pub power : R; }
+    component Charger { timer clock 50; uses { library libcharge.so } }
     actor Relays(side) { local Q, R; { relay : Relay(side=side); } }
     actor Sensors(side, scale=1.0, label="x", fast=false) { local Q, R; { sensor : Sensor(side=side); } }
     actor Failing { { broken : Broken; } }
+    actor Mixed { local R; { broken : Broken; inverter : Inverter; } }
+    actor Unmarked { { charger : Charger; } }
 }
 """
 FILES = {
@@ -132,6 +136,22 @@ def test_a_failed_actor_stops_the_others_although_it_leaves_a_thread_running(lau
     program = launch("on (one) Sensors(side=a), Failing;", "--host", "one")
     assert program.status() == 1
     assert program.says(r"\[one/Failing\] ValueError: no hardware") and program.says("one/Failing exited with status 1")
+
+
+def test_the_python_actors_of_a_deployment_run_without_its_cpp_actor(launch: Launch) -> None:
+    program = launch("on (one) Mixed, Sensors(side=a);", "--host", "one")
+    assert program.says(r"not starting one/Mixed: Inverter is written in C\+\+")
+    assert program.says(r"\[one/Sensors\] pid")
+    assert program.end(signal.SIGINT) == 64
+    assert "[one/Mixed]" not in "".join(program.lines)
+
+
+@pytest.mark.parametrize("actor, problem", [("Mixed", "Inverter is written in C++"), ("Unmarked", "Charger.py")])
+def test_a_cpp_component_loads_and_is_refused_by_name_at_its_start(app: Path, actor: str, problem: str) -> None:
+    assert Model(MODEL).instances(actor, {})
+    ended = subprocess.run([sys.executable, "-m", "quorate.riaps", app / "plant.riaps", actor], capture_output=True,
+                           text=True, timeout=PATIENCE)
+    assert ended.returncode == 64 and f"{problem}: only Python components are supported" in ended.stderr
 
 
 def test_a_handlers_exit_status_becomes_the_commands(launch: Launch, app: Path) -> None:

@@ -20,7 +20,7 @@ from typing import Any
 import quorate
 from quorate import riaps
 
-from .actor import exit_despite_threads, start_actor
+from .actor import exit_despite_threads, find_cpp, start_actor
 from .component import stop_all
 from .deployment import Deployment, Placement, is_this_host, possible_members
 from .launcher import attach_to_launcher, report, run_actors
@@ -187,11 +187,16 @@ def _run_deployment(asked: argparse.Namespace) -> int:
     if not placements:
         raise riaps.BuildError(f"the deployment places no actor on this host, {socket.gethostname()}, but only on "
                                f"{', '.join(deployment.hosts) or 'none'}: pass --host NAME or --all-hosts")
-    _set_timers(asked, [each for placement, _ in placements for each in _instances(model, placement, warns=True)])
+    actors = {placement.name: _instances(model, placement, warns=True) for placement, _ in placements}
+    _set_timers(asked, [each for instances in actors.values() for each in instances])
+    refused = {name: refusal for name, instances in actors.items() if (refusal := find_cpp(instances))}
+    for name, refusal in refused.items():
+        report(f"not starting {name}: {refusal}")
     _hint_at_sizes(asked, model, deployment, settings)
     command = [sys.executable, *(["-B"] if sys.dont_write_bytecode else []), "-m", __package__, *sys.argv[1:]]
-    return run_actors({placement.name: [*command, "--deployed", placement.name, ",".join(names), str(os.getpid())]
-                       for placement, names in placements})
+    status = run_actors({placement.name: [*command, "--deployed", placement.name, ",".join(names), str(os.getpid())]
+                         for placement, names in placements if placement.name not in refused})
+    return status or (USAGE if refused else 0)
 
 
 def _interrupt(number: int, frame: object) -> None:

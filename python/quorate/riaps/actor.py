@@ -22,6 +22,7 @@ from .model import Instance
 
 # How long a stopped actor waits for the threads that its components have left running, in seconds.
 _THREAD_TIMEOUT: Final = 3.0
+_ONLY_PYTHON: Final = "only Python components are supported"
 
 
 def _alias_riaps_modules() -> None:
@@ -46,7 +47,7 @@ def _alias_riaps_modules() -> None:
 def _make(directory: Path, name: str, arguments: dict[str, object]) -> riaps.Component:
     file = directory / f"{name}.py"
     if not file.is_file():
-        raise riaps.BuildError(f"cannot find the component file {file}")
+        raise riaps.BuildError(f"cannot find the component file {file}: {_ONLY_PYTHON}")
     found = getattr(importlib.import_module(name), name, None)
     if not (isinstance(found, type) and issubclass(found, riaps.Component)):
         raise riaps.BuildError(f"{file} has no class {name} that derives from Component")
@@ -57,8 +58,15 @@ def _make(directory: Path, name: str, arguments: dict[str, object]) -> riaps.Com
     return found(**arguments)
 
 
+def find_cpp(instances: list[Instance]) -> str | None:
+    """Returns an error message that names the first C++ component, or None if there is none."""
+    return next((f"{each.type} is written in C++: {_ONLY_PYTHON}" for each in instances if each.is_cpp), None)
+
+
 def start_actor(directory: Path, instances: list[Instance], settings: dict[str, Any]) -> list[riaps.Component]:
     """Creates and starts the components, whose files are in `directory`. `settings` are passed to configure()."""
+    if refusal := find_cpp(instances):
+        raise riaps.BuildError(refusal)
     sys.path.insert(0, str(directory))
     _alias_riaps_modules()
     if (log_configuration := directory / "riaps-log.conf").is_file():

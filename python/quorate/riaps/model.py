@@ -37,6 +37,7 @@ class Instance:
     type: str
     arguments: dict[str, object]
     ports: Ports = field(default_factory=Ports)
+    is_cpp: bool = False  # the model declares it `in C++`, so it cannot be started
 
 
 def value_of(word: str) -> object:
@@ -122,8 +123,7 @@ class Model(Source):
 
     def _instance(self, name: str, type_: str, given: Mapping[str, object], scopes: Mapping[str, str]) -> Instance:
         formals, head, body = self._block("component|device", type_)
-        if re.search(r"\bin\s+[cC]", head):
-            raise BuildError(f"{type_} is written in C++: only Python components are supported")
+        body = re.sub(r"\buses\s*\{[^{}]*\}", "", body)  # older models list a component's resources among its ports
 
         def scope_of(message: str) -> str:
             if message and message not in self._messages:
@@ -147,7 +147,7 @@ class Model(Source):
                 ports.insides.append(inside[1])
             else:
                 raise BuildError(f"invalid or unsupported port `{port}` in {type_}")
-        return Instance(name, type_, self._bind(type_, formals, given), ports)
+        return Instance(name, type_, self._bind(type_, formals, given), ports, bool(re.search(r"\bin\s+[cC]", head)))
 
     def _block(self, keyword: str, name: str) -> tuple[str, str, str]:
         """Returns a definition's parameter list, the text between that list and the opening brace, and its body."""
