@@ -24,7 +24,7 @@ app Plant {
     message Q; message R;
     component Asker { req req : (Q, R) timed; clt clt : (Q, R); qry qry : (Q, R) within 5 msec; }
     component Doubler { rep rep : (Q, R) timed; srv srv : (Q, R); ans ans : (Q, R); }
-    device Device { inside inner; pub out : Q; }
+    device Device { inside inner default; pub out : Q; }
     component Display { sub inp : Q; }
     actor Client { { asker : Asker; } }
     actor Server { { doubler : Doubler; } }

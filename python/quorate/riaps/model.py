@@ -143,7 +143,7 @@ class Model(Source):
                     raise BuildError(f"the messages of port `{port}` in {type_} must have the same scope")
                 channel = f"{SERVER_KINDS.get(kind, kind)} {request}#{reply}{scope and scope + _machine()}"
                 (ports.clients if kind in SERVER_KINDS else ports.servers)[port_name] = kind, channel
-            elif inside := re.fullmatch(r"inside\s+(\w+)", port):
+            elif inside := re.fullmatch(r"inside\s+(\w+)(?:\s+default)?", port):  # RIAPS ignores `default` too
                 ports.insides.append(inside[1])
             else:
                 raise BuildError(f"invalid or unsupported port `{port}` in {type_}")
