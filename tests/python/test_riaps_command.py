@@ -174,7 +174,8 @@ def test_a_killed_actor_gives_its_signal_as_the_status(launch: Launch, number: i
     ("app Plant { on all Sensors(side); }", "", "cannot parse"),
     ("app Plant { on all Relais; }", "", "no actor Relais"),
     ("app Plant { on all Relays; }", "", "needs a value for parameter side"),
-    ("app Plant { on all Sensors(side=a, scal=2); }", "", "no parameter scal"),
+    ("app Plant { on all Sensors(side=a, scael=2); }", "", "no parameter scael"),
+    ("app Plant { on all Sensors(side=a, s=2); }", "", "no parameter s;"),
     ("app Plant { on all Sensors(side=a, scale=big); }", "", "invalid argument scale=big"),
     ("app Plant { on (192.0.2.1) Failing; }", "", "only on 192.0.2.1: pass --host NAME or --all-hosts"),
     ("app Plant { on (one) Failing; }", "--host two", "no host two; it has one"),
@@ -207,6 +208,11 @@ def test_a_deployments_arguments_get_the_types_that_riaps_gives_them() -> None:
     assert is_this_host(socket.gethostname() + ".local") or "." in socket.gethostname()
     with pytest.raises(BuildError, match="expected `app NAME"):
         Deployment("")
+
+
+def test_a_deployment_may_abbreviate_a_parameter() -> None:
+    [placement] = Deployment("app Plant { on all Sensors(si=north); }").on(["one"])
+    assert command._instances(Model(MODEL), placement)[0].arguments == {"side": "north"}
 
 
 def test_the_hint_needs_a_known_number_of_components(app: Path, capsys) -> None:

@@ -123,7 +123,10 @@ def _run_one(asked: argparse.Namespace) -> int:
 
 def _instances(model: Model, placement: Placement, warns: bool = False) -> list[Instance]:
     try:
-        arguments, known = dict(placement.arguments), model.parameters(placement.actor)
+        arguments, known = {}, model.parameters(placement.actor)
+        for name, word in placement.arguments.items():
+            matches = [each for each in known if each.startswith(name)]  # RIAPS's getopt() accepts a unique prefix
+            arguments[matches[0] if len(matches) == 1 else name] = word
         # RIAPS tolerates surplus arguments. One is an error here only if it may be a misspelling of an omitted one.
         for surplus in sorted(arguments.keys() - known) if arguments.keys() >= set(known) else ():
             del arguments[surplus]
