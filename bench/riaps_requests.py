@@ -65,7 +65,7 @@ def run_quorate(address: str) -> None:
         time.sleep(0.01)
     print(actor._riaps.application.core.status().endpoint, flush=True)
     for _ in sys.stdin:
-        actor._riaps.loop.do(client.request)
+        actor._riaps.loop.submit(client.request).result()
 
 
 def run_pyzmq(address: str, has_hop: bool) -> None:

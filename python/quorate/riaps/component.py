@@ -247,7 +247,7 @@ def start_together(actor: Sequence[tuple[Component, Ports]]) -> None:
     try:
         seeds: list[str] = []  # so that the components find each other at once, and without a beacon
         for life, (_, ports) in zip(lives, actor):
-            life.loop.do(partial(life.open, ports, seeds))
+            life.loop.submit(partial(life.open, ports, seeds)).result()
             seeds += [life.application.core.status().endpoint] if life.application and len(lives) > 1 else []
         served = {channel for _, ports in actor for _, channel in ports.servers.values()}
         deadline = time.monotonic() + _CONNECT_TIMEOUT

@@ -9,7 +9,7 @@ import quorate
 
 from .group import RIAPS_PARAMETERS, TIMING_FIELDS, Group, GroupHandlers
 from .loop import Loop
-from .settings import Settings
+from .settings import GroupType, Settings
 
 
 class _Runtime(Protocol):
@@ -51,7 +51,8 @@ class Coordinator:
             if any(Group.GROUP_PARAMETERS[name] != RIAPS_PARAMETERS[name] for name in TIMING_FIELDS):
                 timing = quorate.Timing(**{ours: seconds[theirs] for theirs, ours in TIMING_FIELDS.items()})
                 settings = replace(settings, timing=settings.timing or timing)
-            declared = settings.group_type(groupType, groupInstance)
+            declared = (settings.groups.get(self.groupName(groupType, groupInstance)) or
+                        settings.groups.get(groupType, GroupType()))
             vote_timeout = declared.vote_timeout
             if vote_timeout == RIAPS_PARAMETERS["consensusTimeout"] / 1000:
                 vote_timeout = seconds["consensusTimeout"]

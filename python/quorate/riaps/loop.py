@@ -101,10 +101,6 @@ class Loop:
                 self._handle_port_events()
             self.wake()  # the events may have given work to a task that has already run in this iteration
 
-    def do(self, job: Callable[[], None]) -> None:
-        """Runs `job` on the component's thread, waits for it, and re-raises its exception."""
-        self.submit(job).result()
-
     def submit(self, job: Callable[[], None]) -> Future[None]:
         """Makes the component's thread run `job`, and returns its outcome. On that thread, the job runs at once."""
         outcome: Future[None] = Future()

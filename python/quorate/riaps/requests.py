@@ -97,7 +97,8 @@ class Exchange:
         elif isinstance(event, quorate.MemberJoined):
             self.departed.discard(event.id)
             for port in (*self.clients, *self.servers):
-                port._repeat_to(event.id)
+                for address in [address for address in port._peers if address[0] == event.id]:
+                    port._repeat(address, port._peers[address])
         if isinstance(event, (quorate.MemberJoined, quorate.MemberChanged)):
             for client in self.clients:
                 client.connected()  # records its first server
@@ -149,11 +150,6 @@ class _RequestPort(Receiver):
             except quorate.Error as error:
                 raise port_error(error) from error
         peer.unconfirmed.append((number, data))
-
-    def _repeat_to(self, member: str) -> None:
-        for address, peer in self._peers.items():
-            if address[0] == member:
-                self._repeat(address, peer)
 
     def _repeat(self, address: tuple[str, int], peer: _Peer) -> None:
         peer.held = 0

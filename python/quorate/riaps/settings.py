@@ -35,9 +35,6 @@ class Settings:
     options: Mapping[str, Any] = field(default_factory=dict)
     agreed: Mapping[str, Any] = field(default_factory=dict)  # further fields of each coordinated group's GroupSpec
 
-    def group_type(self, type_: str, instance: str) -> GroupType:
-        return self.groups.get(f"{type_}.{instance}") or self.groups.get(type_) or GroupType()
-
     def spec(self, own: GroupType, min_size: int) -> quorate.GroupSpec:
         spec = quorate.GroupSpec(size=own.size or self.size or 0, timing=own.timing or self.timing or quorate.Timing())
         if own.coordinated:
