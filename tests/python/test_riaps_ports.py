@@ -24,7 +24,7 @@ app Plant {
     message Q; message R;
     component Asker { req req : (Q, R) timed; clt clt : (Q, R); qry qry : (Q, R) within 5 msec; }
     component Doubler { rep rep : (Q, R) timed; srv srv : (Q, R); ans ans : (Q, R); }
-    device Device { inside inner default; pub out : Q; }
+    device Device { inside inner; pub out : Q; }
     component Display { sub inp : Q; }
     actor Client { { asker : Asker; } }
     actor Server { { doubler : Doubler; } }
@@ -335,6 +335,11 @@ def test_local_ports_of_two_machines_with_one_name_do_not_connect(monkeypatch: p
 def test_a_typo_in_a_model_is_refused(right: str, wrong: str, problem: str) -> None:
     with pytest.raises(riaps.BuildError, match=problem):
         Model(MODEL.replace(right, wrong)).instances("Both", {})
+
+
+def test_an_inside_port_may_be_declared_default() -> None:
+    [device] = Model(MODEL.replace("inside inner;", "inside inner default;")).instances("Hardware", {})
+    assert device.ports.insides == ["inner"]
 
 
 def test_an_inside_port_connects_each_thread_of_a_device_also_after_a_restart(plant: Plant) -> None:
