@@ -25,6 +25,7 @@ constexpr auto all_kinds = std::to_array<Kind>({
     {"redundancy_fault", "programs", "Correct that before you stop a member"},
     {"members_missing", "missing", "Start, reconnect or replace each of them"},
     {"member_refused", "spec", ""},
+    {"member_silent", "missing", "Check that it is running and not stalled, and then the network"},
     {"no_failure_tolerance", "tolerance", "Restore the other voters before you stop one"},
     {"no_lease", "lease", "If this lasts, check the leader's load and its component"},
     {"silent_holder", "silent",
@@ -52,6 +53,9 @@ struct Diagnosis {
     const GroupStatus& status = inspected.status;
     const std::string& name = inspected.name;
     std::vector<Finding> findings = {};
+    /// False for a peer, and for a standby group without an active program, whose leader is not
+    /// meant to act.
+    bool expects_lease = false;
 
     Finding& add(std::string_view kind, std::string cause) {
         const auto index = std::ranges::find(all_kinds, kind, &Kind::name) - all_kinds.begin();
@@ -95,9 +99,7 @@ void Diagnosis::judge_group() {
     if (const auto pair = standby::assess_pair(status);
         pair && pair->redundancy == standby::Redundancy::degraded && pair->problem != fault)
         add("no_failure_tolerance", pair->problem);
-    // Without an active program, a standby group's leader is not meant to act.
-    if (status.state == State::leader && !status.lease && (!programs || !programs->active.empty()))
-        add("no_lease", "The leader does not hold the lease, so it must not act");
+    expects_lease = !programs || !programs->active.empty();
     const auto leader = std::ranges::find(status.members, status.leader, &MemberInfo::id);
     if (status.silent_holder && leader != status.members.end())
         add("silent_holder", *leader, " keeps the lease, but its component is silent");
@@ -148,8 +150,11 @@ void Diagnosis::judge_attendance() {
     }
     // The metrics have only the roster.
     std::uint32_t missing = status.incarnation ? status.size : 0;
-    for (const MemberInfo& member : status.members)
-        missing -= missing > 0 && member.alive && member.role != Role::observer ? 1 : 0;
+    for (const MemberInfo& member : status.members) {
+        const bool is_planned = status.incarnation && member.role != Role::observer;
+        if (is_planned && member.alive && missing > 0) --missing;
+        if (!is_planned && !member.alive) add("member_silent", member, " does not respond");
+    }
     missing = std::max(missing, inspected.missing);
     if (missing == 0) return;
     const char* link = names.size() < missing ? ", including " : ": ";
@@ -191,10 +196,15 @@ void Diagnosis::judge_data() {
 }
 
 void Diagnosis::judge_member() {
-    // Otherwise judge_outage() has given the advice.
-    if (!status.waiting_for.empty() &&
-        (is_led() || (background.is_peer && !status.join_problem.empty())))
+    // Without a leader, judge_outage() has given the advice.
+    const bool has_advice = !status.waiting_for.empty() &&
+                            (is_led() || (background.is_peer && !status.join_problem.empty()));
+    const bool lacks_lease = is_led() && status.state == State::leader && !status.lease;
+    if (lacks_lease && (has_advice || expects_lease)) {
+        add_wait("no_lease", "The leader does not hold the lease, so it must not act");
+    } else if (has_advice) {
         add_wait("waiting", name + " cannot take its full part in the group");
+    }
     if (!status.other_leader.empty())
         add("other_leader", status.other_leader + " leads another group with this name");
     if (status.disk_full)

@@ -77,6 +77,10 @@ TEST(Diagnosis, ReportsEachFaultAsItsOwnKind) {
     expect({"not_joined"}, [](It& it) { it.status = {}; });
     expect({"other_leader"}, [](It& it) { it.status.other_leader = "dan at tcp://d:1"; });
     expect({"members_missing"}, [](It& it) { it.status.members[2].alive = false; });
+    expect({"member_silent"}, [](It& it) {
+        it.status.members.push_back({.name = "dan", .role = Role::observer});
+        it.status.members.back().alive = false;
+    });
     expect({"member_refused"}, [](It& it) { it.missing_members = {{"dan", "tcp://d:1", "size"}}; });
     expect({"no_failure_tolerance"}, [](It& it) { it.status.may_fail = 0; });
     expect({"no_lease"}, [](It& it) { it.status.lease = false; });
@@ -124,6 +128,20 @@ TEST(Diagnosis, FindsNothingInALeaderlessGroupOrAGroupOfOne) {
     leaderless.status.leader = {};
     leaderless.status.quorum = false;
     EXPECT_EQ(names_in(leaderless), Names{});
+    leaderless.status.members.emplace_back().alive = false;
+    EXPECT_EQ(names_in(leaderless), Names{"member_silent"});
+}
+
+TEST(Diagnosis, GivesTheLeadersReasonForAMissingLeaseOnce) {
+    InspectedStatus leader = healthy();
+    leader.status.lease = false;
+    EXPECT_EQ(names_in(leader, {.is_peer = true}), Names{}) << "every new leader waits briefly";
+    leader.status.waiting_for = "for the lease, because it resigned";
+    for (const bool is_peer : {false, true}) {
+        ASSERT_EQ(names_in(leader, {.is_peer = is_peer}), Names{"no_lease"});
+        EXPECT_EQ(diagnose(leader, {.is_peer = is_peer})[0].next_step,
+                  "ada waits for the lease, because it resigned");
+    }
 }
 
 TEST(Diagnosis, JudgesOnlyThePeerItself) {
