@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "standby/program_status.h"
+#include "support/hand_over_text.h"
 
 namespace quorate::apps::page {
 
@@ -44,6 +45,9 @@ void hide_application_texts(InspectedStatus& response) {
             if (!replica.problem.empty()) replica.problem = hidden_text;
         }
     }
+    std::string& wait = response.status.waiting_for;
+    if (const std::size_t at = wait.find(support::awaits_data); at != std::string::npos)
+        wait = wait.substr(0, at) + support::awaits_data + hidden_text;
 }
 
 void hide_application_texts(standby::Switchovers& history) {

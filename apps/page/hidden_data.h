@@ -8,7 +8,7 @@
 namespace quorate::apps::page {
 
 /// Replaces each reason given to Group::set_ready(), and each replica's problem, which may quote an
-/// exception.
+/// exception, also in GroupStatus::waiting_for.
 void hide_application_texts(InspectedStatus& response);
 /// Replaces each reason given to Group::set_ready().
 void hide_application_texts(standby::Switchovers& history);

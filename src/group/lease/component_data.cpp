@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "support/hand_over_text.h"
+
 namespace quorate::group {
 
 bool ComponentData::needs_takeover() const {
@@ -112,8 +114,7 @@ std::string ComponentData::obstacle() const {
     const bool lasts = awaited_since_ <= context_.now() - context_.timing().election_max;
     if (!has_fault_ && !lasts) return {};
     return std::string("for this member's ") + awaited_.kind +
-           (awaited_.name.empty() ? "" : " \"" + awaited_.name + "\"") +
-           " to become current, which it needs for the lease: " +
+           (awaited_.name.empty() ? "" : " \"" + awaited_.name + "\"") + support::awaits_data +
            (has_fault_ ? awaited_.problem : "check that the component dispatches");
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "standby/program_status.h"
+#include "support/hand_over_text.h"
 
 namespace quorate::apps::page {
 namespace {
@@ -32,7 +33,10 @@ TEST(HiddenData, ShowsThatAReplicaHasAProblemButNotItsException) {
     auto& replicas = response.machines.emplace_back().replicas;
     replicas.resize(2);
     replicas[0].problem = "apply() threw: secret";
+    const std::string wait = std::string("for this member's replica") + support::awaits_data;
+    response.status.waiting_for = wait + replicas[0].problem;
     hide_application_texts(response);
+    EXPECT_EQ(response.status.waiting_for, wait + replicas[0].problem);
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, "--show-data", replicas[0].problem);
     EXPECT_EQ(replicas[1].problem, "");
 }
