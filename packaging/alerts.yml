@@ -117,7 +117,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $labels.peer }} at {{ $labels.endpoint }}."
 
-      # The delay allows for a rolling upgrade from a version without datagrams.
       - alert: QuoratePathTcpOnly
         expr: quorate:finding{finding="path_tcp_only"}
         for: 15m
@@ -201,7 +200,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The leader of {{ $labels.group }} keeps timing out: check the network and the machines' load."
+          summary: "The leader of {{ $labels.group }} keeps timing out: check the machines' load, and then the network."
 
       # An idle path carries few datagrams, so a single sample is coarse.
       - alert: QuoratePathLoss

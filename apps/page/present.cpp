@@ -26,8 +26,9 @@ constexpr std::size_t max_message_length = 400;
 constexpr std::int64_t lasting_fault_ms = 1500;
 
 // The findings that no single member's status can show.
-constexpr health::Kind no_response{"no_response", "", "Start the members, or check the network",
-                                   "No member responds", true};
+constexpr health::Kind no_response{
+    "no_response", "", "Check that the members are running and not stalled, and then the network",
+    "No member responds", true};
 constexpr health::Kind split_group{"split", "", "Reconnect the two sides, or stop one of them",
                                    "Split brain", true};
 constexpr health::Kind member_apart{"member_apart", "", "Run `quorate status` on that member"};

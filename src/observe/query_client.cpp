@@ -263,12 +263,12 @@ Error QueryClient::no_answer(const Question& question) const {
                 "the key of the member at " + where + " is not in " + security.authorized_keys +
                     " (Security::authorized_keys): copy the member's .pub file there"};
     }
-    return {
-        ErrorCode::no_answer,
-        "no response from " + where + " within " + base::in_milliseconds(options_.timeout) +
-            " ms: check that this is a member's endpoint and that the member can connect back to " +
-            question.asked.reply_to +
-            (security.enabled() ? ", and that it has the same token (Security::token)" : "")};
+    return {ErrorCode::no_answer,
+            "no response from " + where + " within " + base::in_milliseconds(options_.timeout) +
+                " ms: check that this is a member's endpoint, and that the member is not stalled "
+                "and can connect back to " +
+                question.asked.reply_to +
+                (security.enabled() ? ", and that it has the same token (Security::token)" : "")};
 }
 
 Result<QueryClient::Answer> QueryClient::ask(const std::string& endpoint, wire::Inspect question) {

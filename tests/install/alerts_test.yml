@@ -171,7 +171,7 @@ tests:
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, group: A}
-            exp_annotations: {summary: "The leader of A keeps timing out: check the network and the machines' load."}
+            exp_annotations: {summary: "The leader of A keeps timing out: check the machines' load, and then the network."}
 
   - name: A faulty replica and a filling state machine are reported
     interval: 1m

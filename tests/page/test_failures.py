@@ -143,6 +143,7 @@ def test_a_freeze_of_all_members_is_a_period_without_a_leader(browser: Browser, 
     browser.shows(".timeline .now", "ada")
     ada.process.send_signal(signal.SIGSTOP)
     await_outage_of_a_second(page)
+    browser.shows("#problems", "running and not stalled")
     ada.process.send_signal(signal.SIGCONT)
     until(lambda: browser.texts(".timeline bdi"), lambda names: names[-3:] == ["ada", "no leader", "ada"])
 
