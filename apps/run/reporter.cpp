@@ -24,8 +24,7 @@ std::optional<standby::Assessment> Reporter::update(Duration now,
                                                     const standby::ProgramStatus& program,
                                                     const GroupStatus& status,
                                                     standby::Host& host) {
-    if (publisher_.update(now, program, status, host))
-        show_metrics(groups_.all().front()->group().name());
+    if (publisher_.update(now, program, status, host)) show_metrics();
 
     if (now < assessed_at_ + between_assessments) return std::nullopt;
     assessed_at_ = now;
@@ -48,11 +47,7 @@ void Reporter::set_program_text(std::string_view text) {
 void Reporter::set_fence(const standby::FenceStatus& fence) {
     if (fence_ == fence) return;
     fence_ = fence;
-    show_metrics(groups_.all().front()->group().name());
-}
-
-bool Reporter::standby_is_ready() const {
-    return !assessment_.ready.empty();
+    show_metrics();
 }
 
 bool Reporter::redundancy_has_changed(Duration now) {
@@ -73,32 +68,27 @@ bool Reporter::redundancy_has_changed(Duration now) {
     return true;
 }
 
-void Reporter::show_metrics(const std::string& group) const {
+void Reporter::show_metrics() const {
     const standby::ProgramStatus& program = publisher_.program();
+    const Property group{"group", groups_.all().front()->group().name()};
     std::vector<ServerMetric> metrics;
-    metrics.reserve(standby::program_states.size() + 3);
     for (const standby::ProgramState state : standby::program_states) {
         metrics.push_back({.name = "quorate_program_state",
                            .meaning = standby::program_state_help,
                            .value = state == program.state ? 1.0 : 0.0,
-                           .labels = {{"group", group}, {"state", std::string(to_string(state))}}});
+                           .labels = {group, {"state", std::string(to_string(state))}}});
     }
-    metrics.push_back({.name = "quorate_program_restarts_total",
-                       .meaning = "How often this member's program has crashed, hung or exited.",
-                       .kind = ServerMetric::Kind::counter,
-                       .value = static_cast<double>(program.restarts),
-                       .labels = {{"group", group}}});
+    const auto count = [&](const char* name, const char* meaning, std::uint64_t value) {
+        metrics.push_back(
+            {name, meaning, ServerMetric::Kind::counter, static_cast<double>(value), 0, {group}});
+    };
+    count("quorate_program_restarts_total",
+          "How often this member's program has crashed, hung or exited.", program.restarts);
     if (fence_) {
-        metrics.push_back({.name = "quorate_fence_attempts_total",
-                           .meaning = "How often this member has run its fence command.",
-                           .kind = ServerMetric::Kind::counter,
-                           .value = static_cast<double>(fence_->attempts),
-                           .labels = {{"group", group}}});
-        metrics.push_back({.name = "quorate_fence_failures_total",
-                           .meaning = "How many of those attempts have failed.",
-                           .kind = ServerMetric::Kind::counter,
-                           .value = static_cast<double>(fence_->failures),
-                           .labels = {{"group", group}}});
+        count("quorate_fence_attempts_total", "How often this member has run its fence command.",
+              fence_->attempts);
+        count("quorate_fence_failures_total", "How many of those attempts have failed.",
+              fence_->failures);
     }
     groups_.show(std::move(metrics));
 }

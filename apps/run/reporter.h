@@ -27,10 +27,10 @@ public:
     /// Returns the time by which update() must be called again, or Duration::max().
     Duration next_update_at() const { return publisher_.next_update_at(); }
     /// Returns true if the latest assessment found a member that is ready to take over.
-    bool standby_is_ready() const;
+    bool standby_is_ready() const { return !assessment_.ready.empty(); }
 
 private:
-    void show_metrics(const std::string& group) const;
+    void show_metrics() const;
     bool redundancy_has_changed(Duration now);
 
     MemberGroups& groups_;

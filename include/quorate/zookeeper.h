@@ -62,7 +62,7 @@ struct ServerMetric {
     enum class Kind : std::uint8_t { gauge, counter, summary } kind = Kind::gauge;
     double value = 0;
     std::uint64_t count = 0;  ///< the number of samples in a summary
-    /// Prometheus labels. MetricsServer::show() groups adjacent metrics of the same name into one family.
+    /// Prometheus labels. MetricsServer::show() groups the metrics of the same name into one family.
     std::vector<Property> labels = {};
 };
 

@@ -18,41 +18,6 @@
 
 namespace quorate {
 
-namespace {
-
-/// The server's thread calls collect() for each request.
-class Groups {
-public:
-    explicit Groups(std::vector<const Group*> groups) : groups_(std::move(groups)) {}
-
-    std::vector<observe::MetricFamily> collect() const {
-        std::vector<observe::NamedMetrics> all;
-        for (const Group* group : groups_) all.push_back({group->name(), group->metrics()});
-        auto families = observe::describe_metrics(all);
-        std::lock_guard lock(mutex_);
-        for (const ServerMetric& each : shown_) {
-            observe::MetricFamily family = observe::describe_metric(each);
-            if (!families.empty() && families.back().name == family.name) {
-                families.back().samples += family.samples;
-            } else {
-                families.push_back(std::move(family));
-            }
-        }
-        return families;
-    }
-    void show(std::vector<ServerMetric> metrics) {
-        std::lock_guard lock(mutex_);
-        shown_.swap(metrics);
-    }
-
-private:
-    std::vector<const Group*> groups_;
-    mutable io::Mutex mutex_;
-    std::vector<ServerMetric> shown_;  ///< guarded by mutex_
-};
-
-}  // namespace
-
 class QUORATE_HIDDEN MetricsServer::Impl {
 public:
     Impl(base::HostPort where, std::vector<const Group*> groups)
@@ -64,23 +29,38 @@ public:
         listeners.push_back(std::move(listener));
         // Most descriptors are left to the host program and its groups. Connections are not kept
         // alive, because simple scripts read a response until the end of the stream.
-        auto started = http::Server::start(
-            std::move(listeners), observe::ScrapeHandler([this] { return groups_.collect(); }),
-            {.name = "MetricsServer::start",
-             .max_connections = 128,
-             .descriptor_divisor = 8,
-             .keep_alive = false});
+        auto started = http::Server::start(std::move(listeners),
+                                           observe::ScrapeHandler([this] { return collect(); }),
+                                           {.name = "MetricsServer::start",
+                                            .max_connections = 128,
+                                            .descriptor_divisor = 8,
+                                            .keep_alive = false});
         if (!started) return started.error();
         server_ = std::move(*started);
         return Done{};
     }
     bool in_child() const { return fork_.in_child(); }
     std::string url() const { return "http://" + where_.text() + "/metrics"; }
-    Groups& groups() { return groups_; }
+    void show(std::vector<ServerMetric> metrics) {
+        std::lock_guard lock(mutex_);
+        shown_.swap(metrics);
+    }
 
 private:
+    /// The server's thread calls this for each request.
+    std::string collect() {
+        observe::Exposition all;
+        for (const Group* group : groups_)
+            observe::describe_group(all, group->name(), group->metrics());
+        std::lock_guard lock(mutex_);
+        for (const ServerMetric& each : shown_) observe::describe_metric(all, each);
+        return all.text();
+    }
+
     const io::ForkWatch fork_;
-    Groups groups_;
+    const std::vector<const Group*> groups_;
+    io::Mutex mutex_;
+    std::vector<ServerMetric> shown_;       ///< guarded by mutex_
     base::HostPort where_;                  ///< as it was given
     std::unique_ptr<http::Server> server_;  ///< destroyed first, because it reads `groups_`
 };
@@ -123,7 +103,7 @@ std::string MetricsServer::url() const {
 
 void MetricsServer::show(std::vector<ServerMetric> metrics) {
     // A thread that the child doesn't have may hold the lock.
-    if (!impl_->in_child()) impl_->groups().show(std::move(metrics));
+    if (!impl_->in_child()) impl_->show(std::move(metrics));
 }
 
 }  // namespace quorate

@@ -2,22 +2,15 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
-#include "observe/metric_family.h"
+#include "observe/exposition.h"
 #include "quorate/metrics.h"
 #include "quorate/zookeeper.h"
 
 namespace quorate::observe {
 
-struct NamedMetrics {
-    std::string group;
-    GroupMetrics metrics;
-};
-
-/// One family a metric, with one series a group (and a peer, a cause, …) in it.
-std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all);
+void describe_group(Exposition& exposition, const std::string& group, const GroupMetrics& m);
 /// Without a prefix and without labels, as Apache's server has them: dashboards ask for these.
-MetricFamily describe_metric(const ServerMetric& metric);
+void describe_metric(Exposition& exposition, const ServerMetric& sample);
 
 }  // namespace quorate::observe

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "observe/exposition.h"
+
 namespace quorate::observe {
 
 namespace {
@@ -54,8 +56,7 @@ http::Response ScrapeHandler::operator()(const http::Request& request) {
                 .headers = "Allow: GET, HEAD\r\n"};
     }
     const Clock::time_point began = Clock::now();
-    http::Response response{200,
-                            exposition_text(describe_scrapes(began)) + exposition_text(collect_())};
+    http::Response response{200, describe_scrapes(began) + collect_()};
     if (request.lists("accept-encoding", "gzip")) apply_gzip(response);
     if (request.method == "HEAD") return response;
 
@@ -68,26 +69,26 @@ http::Response ScrapeHandler::operator()(const http::Request& request) {
     return response;
 }
 
-std::vector<MetricFamily> ScrapeHandler::describe_scrapes(Clock::time_point now) const {
-    MetricFamily bytes{"exposer_transferred_bytes_total",
-                       "Total size of the bodies of all scrape responses.", MetricType::Counter};
-    bytes.add(bytes_);
-    MetricFamily scrapes{"exposer_scrapes_total", "Number of scrapes served.", MetricType::Counter};
-    scrapes.add(scrapes_);
-    MetricFamily latencies{"exposer_request_latencies",
-                           "Microseconds taken to prepare a scrape response.", MetricType::Summary};
-    latencies.add(scrapes_, {}, "_count");
-    latencies.add(microseconds_, {}, "_sum");
+std::string ScrapeHandler::describe_scrapes(Clock::time_point now) const {
+    Exposition all;
+    all.add({"exposer_transferred_bytes_total", "Total size of the bodies of all scrape responses.",
+             "counter"},
+            bytes_);
+    all.add({"exposer_scrapes_total", "Number of scrapes served.", "counter"}, scrapes_);
+    const Metric latencies{"exposer_request_latencies",
+                           "Microseconds taken to prepare a scrape response.", "summary"};
+    all.add(latencies, scrapes_, {}, "_count");
+    all.add(latencies, microseconds_, {}, "_sum");
     std::vector<double> sorted;
     for (const Scrape& each : recent_) {
         if (now - each.began <= quantile_window) sorted.push_back(each.microseconds);
     }
     std::sort(sorted.begin(), sorted.end());
     for (const unsigned percent : {50U, 90U, 99U}) {
-        latencies.add(sorted.empty() ? std::nan("") : sorted[sorted.size() * percent / 100],
-                      {{"quantile", metric_number(percent / 100.0)}});
+        all.add(latencies, sorted.empty() ? std::nan("") : sorted[sorted.size() * percent / 100],
+                {{"quantile", metric_number(percent / 100.0)}});
     }
-    return {bytes, scrapes, latencies};
+    return all.text();
 }
 
 }  // namespace quorate::observe

@@ -6,14 +6,13 @@
 #include <functional>
 
 #include "http/message.h"
-#include "observe/metric_family.h"
 
 namespace quorate::observe {
 
 /// Not thread-safe: only the HTTP server's thread calls it.
 class ScrapeHandler {
 public:
-    using Collect = std::function<std::vector<MetricFamily>()>;
+    using Collect = std::function<std::string()>;  ///< returns the other metrics as text
     explicit ScrapeHandler(Collect collect) : collect_(std::move(collect)) {}
 
     http::Response operator()(const http::Request& request);
@@ -24,7 +23,7 @@ private:
         Clock::time_point began;
         double microseconds;
     };
-    std::vector<MetricFamily> describe_scrapes(Clock::time_point now) const;
+    std::string describe_scrapes(Clock::time_point now) const;
 
     Collect collect_;
     std::deque<Scrape> recent_;

@@ -1,6 +1,7 @@
 // Metrics as Prometheus reads them.
 #include <gtest/gtest.h>
 
+#include "observe/metrics_text.h"
 #include "quorate/metrics_server.h"
 #include "tests/integration/group/few_descriptors.h"
 #include "tests/integration/group/no_threads_left.h"
@@ -50,6 +51,18 @@ TEST(PrometheusText, HasOneLineASeries) {
           "quorate_mailbox_commands{group=\"feeder.A\"} 3"}) {
         EXPECT_TRUE(holds_line(text, line)) << line;
     }
+}
+
+TEST(PrometheusText, KeepsTheSamplesOfAMetricTogether) {
+    observe::Exposition all;
+    for (const char* group : {"a.A", "b.B"}) observe::describe_group(all, group, sample());
+    observe::describe_metric(all, {.name = "quorate_term", .meaning = "Ignored.", .value = 9});
+    EXPECT_TRUE(holds_line(all.text(),
+                           "# HELP quorate_term The current Raft term.\n"
+                           "# TYPE quorate_term gauge\n"
+                           "quorate_term{group=\"a.A\"} 7\n"
+                           "quorate_term{group=\"b.B\"} 7\n"
+                           "quorate_term 9"));
 }
 
 TEST(PrometheusText, ShowsARunningTransfer) {
