@@ -89,13 +89,15 @@ void GroupSession::report(const Event& event) {
         const auto awaited = awaited_.extract(done->request);
         if (!awaited.empty()) reply_when_done(awaited.mapped(), *done);
     } else if (const auto* asked = std::get_if<VoteRequest>(&event)) {
-        polls_.opened(asked->poll);
+        polls_.add(asked->poll);
+        open_polls_.add(asked->poll);
         if (options_.vote) unsent_votes_.push_back(asked->poll);
         vote();
     } else if (const auto* result = std::get_if<VoteResult>(&event)) {
-        polls_.closed(result->poll);
+        polls_.add(result->poll);
+        open_polls_.remove(result->poll);
     } else if (const auto* question = std::get_if<Question>(&event)) {
-        questions_.asked(question->question);
+        questions_.add(question->question);
     } else if (const auto* started = std::get_if<Started>(&event)) {
         started_ = true;
         name_ = started->name;

@@ -84,53 +84,10 @@ private:
         PollId poll{};  ///< for vote: the poll that was voted on
     };
 
-    void execute(const CommandName& name, const command::Send& command);
-    void execute(const CommandName& name, const command::SendOrdered& command);
-    void execute(const CommandName& name, const command::SendToLeader& command);
-    void execute(const CommandName& name, const command::SendToMember& command);
-    void execute(const CommandName& name, const command::Ask& command);
-    void execute(const CommandName& name, const command::Answer& command);
-    void execute(const CommandName& name, const command::Publish& command);
-    void execute(const CommandName& name, const command::Subscribe& command);
-    void execute(const CommandName& name, const command::SetProperty& command);
-    void execute(const CommandName& name, const command::Get& command);
-    void execute(const CommandName& name, const command::View& command);
-    void execute(const CommandName& name, const command::Unview& command);
-    void execute(const CommandName& name, const command::Announce& command);
-    void execute(const CommandName& name, const command::Withdraw& command);
-    void execute(const CommandName& name, const command::Lock& command);
-    void execute(const CommandName& name, const command::Unlock& command);
-    /// Executes a registry change: create, set, remove or transaction.
-    template <class Change>
-    void execute(const CommandName& name, const Change& command) {
-        reads_.begin(name.seq);
-        expect(name, registry_.ask(command));
-    }
-    void execute(const CommandName& name, const command::RemoveAll& command);
-    void execute(const CommandName& name, const command::RequestVote& command);
-    void execute(const CommandName& name, const command::RequestAction& command);
-    void execute(const CommandName& name, const command::Cancel& command);
-    void execute(const CommandName& name, const command::Vote& command);
-    void execute(const CommandName& name, const command::Status& command);
-    void execute(const CommandName& name, const command::Transfer& command);
-    void execute(const CommandName& name, const command::Resize& command);
-    void execute(const CommandName& name, const command::Retime& command);
-    void execute(const CommandName& name, const command::SetReady& command);
-    void execute(const CommandName& name, const command::ContinueAlone& command);
-    void execute(const CommandName& name, const command::Sync& command);
-    void execute(const CommandName& name, const command::Help& command);
-    void execute(const CommandName& name, const command::Leave& command);
-    void execute(const CommandName& name, const command::Bad& command);
+    struct Execution;
 
     void begin_to_leave(const Request& request);
-    void expect(const Awaited& awaited, const Request& request);
-    void expect(const CommandName& name, const Request& request) {
-        expect(Awaited{.name = name}, request);
-    }
     void reply(const CommandName& name, const Result<>& done);
-    /// Returns a callback that calls reply() for this command. Later `get` commands wait for that
-    /// reply.
-    RegistryHandler::OnDone replying(const CommandName& name);
     void write_reply(const CommandName& name, const Json& reply);
     void answer_reads();
     /// Replies to all pending announce, withdraw, unlock and get commands, because the member has
@@ -149,8 +106,9 @@ private:
     bool started_ = false;
     std::map<RequestId, Awaited> awaited_;
     std::deque<PollId> unsent_votes_;
-    KnownPolls polls_;
-    KnownQuestions questions_;
+    RecentIds<PollId> polls_{"poll", ErrorCode::unknown_poll};
+    RecentIds<PollId> open_polls_ = polls_;
+    RecentIds<QuestionId> questions_{"question", ErrorCode::too_late};
     RegistryHandler registry_;
     OrderedReads reads_;
     std::string name_;  ///< this member's name, as its peers see it

@@ -14,42 +14,32 @@ namespace quorate::apps {
 /// member; otherwise the result is bad_argument, with a message that lists the candidates.
 Result<MemberId> find_member(const std::string& written, const std::vector<MemberInfo>& members);
 
-/// The polls (votes and actions) that this member most recently saw open or close.
-class KnownPolls {
+/// The polls or the questions that this member has most recently seen.
+template <class SomeId>
+class RecentIds {
 public:
-    void opened(PollId poll);
-    void closed(PollId poll);
+    /// `noun` and `unknown` make up the error for an id that is not known.
+    RecentIds(const char* noun, ErrorCode unknown) : noun_(noun), unknown_(unknown) {}
 
-    /// Returns the most recently opened poll that is still open, or unknown_poll if none is open.
-    Result<PollId> latest_open() const;
-    /// Returns the poll with the id or id prefix `written`. A complete id is accepted even if the
-    /// poll is not known. Fails with unknown_poll if no poll matches, and with bad_argument if
-    /// several do.
-    Result<PollId> find(const std::string& written) const;
+    void add(SomeId id) {
+        if (ids_.size() == capacity) ids_.pop_front();
+        ids_.push_back(id);
+    }
+    void remove(SomeId id) { std::erase(ids_, id); }
+    /// For a list from which the caller removes each id once it is closed.
+    Result<SomeId> latest_open() const {
+        if (ids_.empty()) return Error{unknown_, "no " + noun_ + " is open"};
+        return ids_.back();
+    }
+    /// Returns the only known id that begins with `written`. A complete id is accepted even if it
+    /// is not known. Fails with bad_argument if several ids match.
+    Result<SomeId> find(const std::string& written) const;
 
 private:
-    static constexpr std::size_t most = 2048;
-    struct Known {
-        PollId id;
-        bool open = false;
-    };
-    void remember(PollId poll, bool open);
-    std::deque<Known> polls_;
-};
-
-/// The questions that this member most recently received. Members send them with Group::ask() or
-/// the `ask` command.
-class KnownQuestions {
-public:
-    void asked(QuestionId question);
-    /// Returns the question with the id or id prefix `written`. A complete id is accepted even if
-    /// the question is not known. Fails with too_late if no question matches the prefix, and with
-    /// bad_argument if several do.
-    Result<QuestionId> find(const std::string& written) const;
-
-private:
-    static constexpr std::size_t most = 1024;
-    std::deque<QuestionId> questions_;
+    static constexpr std::size_t capacity = 4096;
+    std::string noun_;
+    ErrorCode unknown_;
+    std::deque<SomeId> ids_;  ///< oldest first; may repeat an id
 };
 
 }  // namespace quorate::apps

@@ -156,26 +156,6 @@ bool MemberGroups::has_capacity() const {
     return room;
 }
 
-bool MemberGroups::lines_wait() const {
-    return std::any_of(sessions_.begin(), sessions_.end(),
-                       [](const auto& session) { return session->lines_wait(); });
-}
-
-bool MemberGroups::reads_wait() const {
-    return std::any_of(sessions_.begin(), sessions_.end(),
-                       [](const auto& session) { return session->reads_wait(); });
-}
-
-bool MemberGroups::leaving() const {
-    return waiting_.empty() && std::all_of(sessions_.begin(), sessions_.end(),
-                                           [](const auto& session) { return session->leaving(); });
-}
-
-bool MemberGroups::gone() const {
-    return waiting_.empty() && std::all_of(sessions_.begin(), sessions_.end(),
-                                           [](const auto& session) { return session->gone(); });
-}
-
 int MemberGroups::exit_code() const {
     int code = failure_;
     for (const auto& session : sessions_) code = std::max(code, session->exit_code());

@@ -2,6 +2,7 @@
 // configuration is reloaded.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,12 +48,16 @@ public:
     GroupSession* only_one() const;
     bool started() const;
     bool has_capacity() const;
-    bool lines_wait() const;
-    bool reads_wait() const;
+    bool lines_wait() const { return std::ranges::any_of(sessions_, &GroupSession::lines_wait); }
+    bool reads_wait() const { return std::ranges::any_of(sessions_, &GroupSession::reads_wait); }
     /// Returns true if the process is leaving or has left every group, and has none left to join.
-    bool leaving() const;
+    bool leaving() const {
+        return waiting_.empty() && std::ranges::all_of(sessions_, &GroupSession::leaving);
+    }
     /// Returns true if every session has ended, and no group is left to join.
-    bool gone() const;
+    bool gone() const {
+        return waiting_.empty() && std::ranges::all_of(sessions_, &GroupSession::gone);
+    }
     int exit_code() const;
 
 private:

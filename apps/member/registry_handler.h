@@ -1,5 +1,5 @@
-// Executes the registry commands of `quorate member`: reads, changes, views, announcements and
-// locks. Views and locks report their updates as events.
+// Executes the registry commands of `quorate member`: reads, views, announcements and locks.
+// Views and locks report their updates as events.
 #pragma once
 
 #include <functional>
@@ -26,17 +26,6 @@ public:
     /// Starts to print a `registry` event whenever the state of this member's registry session
     /// changes.
     void report_session_changes();
-
-    Request ask(const command::Create& command) {
-        return registry_.create(command.path, command.data, command.options);
-    }
-    Request ask(const command::Set& command) {
-        return registry_.set(command.path, command.data, command.version);
-    }
-    Request ask(const command::Remove& command) {
-        return registry_.remove(command.path, command.version);
-    }
-    Request ask(const command::Transaction& command) { return registry_.commit(command.parts); }
 
     /// Returns the fields of the reply to `get`. Fails with no_node if the node does not exist, or
     /// with the registry's error if the registry is unavailable.
