@@ -1,5 +1,3 @@
-#include "apps/registry/registry_import.h"
-
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -14,6 +12,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/json_input.h"
 #include "apps/registry/many_changes.h"
+#include "apps/registry/operations.h"
 
 namespace quorate::apps {
 
@@ -195,8 +194,8 @@ private:
 
 }  // namespace
 
-Result<> import_nodes(Inspector& inspector, const InspectCommandOptions& options) {
-    return Import(inspector, options).run();
+Result<> import_nodes(const Tool& tool) {
+    return Import(tool.inspector, tool.options).run();
 }
 
 }  // namespace quorate::apps

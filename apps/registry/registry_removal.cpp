@@ -1,46 +1,26 @@
-#include "apps/registry/registry_removal.h"
-
-#include <vector>
-
 #include "apps/registry/many_changes.h"
+#include "apps/registry/operations.h"
 
 namespace quorate::apps {
 
-namespace {
-
-/// The maximum number of attempts while other clients keep changing the subtree.
-constexpr int max_removal_attempts = 100;
-
-/// Returns true if `error` means that another client changed the subtree after it was read.
-bool was_overtaken(const Error& error) {
-    return error.code == ErrorCode::no_node || error.code == ErrorCode::not_empty;
-}
-
-/// Removes `nodes` in reverse order, but never the root node `/`. `nodes` must list parents before
-/// children.
-Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspector,
-                       const InspectCommandOptions& options) {
-    ManyChanges changes(inspector, options);
-    for (auto node = nodes.rbegin(); node != nodes.rend(); ++node) {
-        if (node->path != "/") changes.remove(node->path);
-    }
-    return changes.send();
-}
-
-}  // namespace
-
-Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
-                               const std::string& path) {
-    Result<> removed = Error{ErrorCode::no_node, path + ": there is no such node"};
-    for (int attempts = 0; attempts < max_removal_attempts; ++attempts) {
-        const auto there = inspector.subtrees({{path, all_levels, 0}});
+Result<> remove_with_all_below(const Tool& tool) {
+    constexpr int max_attempts = 100;
+    for (int attempt = 1;; ++attempt) {
+        const auto there = tool.inspector.subtrees({{tool.path, all_levels, 0}});
         if (!there) return there.error();
         // On a retry, a missing node means that another client finished the removal.
-        if (there->nodes.empty()) return attempts == 0 ? removed : Result<>(Done{});
-        removed = remove_all_of(there->nodes, inspector, options);
-        if (removed || !was_overtaken(removed.error())) return removed;
+        if (there->nodes.empty()) return attempt == 1 ? tool.no_node() : Result<>(Done{});
+        ManyChanges changes(tool.inspector, tool.options);
+        // In reverse order, children come before their parents.
+        for (auto node = there->nodes.rbegin(); node != there->nodes.rend(); ++node) {
+            if (node->path != "/") changes.remove(node->path);
+        }
+        Result<> removed = changes.send();
+        if (removed || attempt == max_attempts) return removed;
+        // These errors mean that another client changed the subtree after it was read.
+        const ErrorCode code = removed.error().code;
+        if (code != ErrorCode::no_node && code != ErrorCode::not_empty) return removed;
     }
-    return removed;
 }
 
 }  // namespace quorate::apps

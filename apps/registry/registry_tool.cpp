@@ -10,25 +10,13 @@
 #include "apps/common/nearest.h"
 #include "apps/common/words.h"
 #include "apps/query/query_output.h"
-#include "apps/registry/registry_import.h"
-#include "apps/registry/registry_removal.h"
-#include "apps/registry/registry_watch.h"
+#include "apps/query/query_runner.h"
+#include "apps/registry/operations.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
 
 namespace {
-
-struct Tool {
-    Inspector& inspector;
-    const InspectCommandOptions& options;
-    const std::string path;
-    const std::optional<std::string> data;
-};
-
-Error no_node(const std::string& path) {
-    return {ErrorCode::no_node, path + ": there is no such node"};
-}
 
 Error no_access(const std::string& path) {
     return {
@@ -62,7 +50,7 @@ Result<std::vector<InspectedNode>> read(const Tool& tool, std::uint32_t levels,
                                         std::optional<std::uint32_t> max_data_bytes = {}) {
     auto registry = tool.inspector.subtrees({{tool.path, levels, max_data_bytes}});
     if (!registry) return registry.error();
-    if (registry->nodes.empty()) return no_node(tool.path);
+    if (registry->nodes.empty()) return tool.no_node();
     return std::move(registry->nodes);
 }
 
@@ -160,9 +148,7 @@ Result<> create(const Tool& tool) {
                                               .make_parents = tool.options.make_parents}));
 }
 Result<> remove(const Tool& tool) {
-    if (tool.options.recursive) {
-        return remove_with_all_below(tool.inspector, tool.options, tool.path);
-    }
+    if (tool.options.recursive) return remove_with_all_below(tool);
     return change(tool, Transaction{}.remove(tool.path, tool.options.version));
 }
 
@@ -173,8 +159,7 @@ Result<> write_out(const Tool& tool) {
     if (!nodes) return nodes.error();
     std::erase_if(*nodes, [](const InspectedNode& node) { return node.ephemeral; });
     // Fail if an ACL hides a node's data: an import would otherwise restore that node as empty.
-    const auto withheld = std::find_if(nodes->begin(), nodes->end(),
-                                       [](const InspectedNode& node) { return node.withheld; });
+    const auto withheld = std::ranges::find_if(*nodes, &InspectedNode::withheld);
     if (withheld != nodes->end()) return no_access(withheld->path);
     for (const InspectedNode& node : *nodes) {
         std::cout << json_line({{"path", node.path}, {"data", describe_bytes(node.data)}});
@@ -182,17 +167,9 @@ Result<> write_out(const Tool& tool) {
     return Done{};
 }
 
-Result<> read_in(const Tool& tool) {
-    return import_nodes(tool.inspector, tool.options);
-}
-
-Result<> watch(const Tool& tool) {
-    return watch_node(tool.inspector, tool.options, tool.path);
-}
-
 /// An operation of `quorate registry`, such as `ls`.
 struct Operation {
-    const char* word;
+    std::string_view word;
     const char* words;
     const char* what;
     std::size_t least;  ///< the minimum number of arguments
@@ -207,17 +184,24 @@ constexpr Operation operation_table[] = {
     {"rm", "PATH", "remove a childless node, or a subtree with --recursive", 1, 1, remove},
     {"stat", "PATH", "print a node's metadata", 1, 1, stat},
     {"tree", "[PATH]", "print a node and all its descendants", 0, 1, tree},
-    {"watch", "PATH", "poll a node and print it when it has changed", 1, 1, watch},
+    {"watch", "PATH", "poll a node and print it when it has changed", 1, 1, watch_node},
     {"export", "[PATH]", "print a subtree as JSON lines, without ephemeral nodes", 0, 1, write_out},
-    {"import", "", "create or update nodes from JSON lines on standard input", 0, 0, read_in},
+    {"import", "", "create or update nodes from JSON lines on standard input", 0, 0, import_nodes},
     {"copy", "FROM TO [PATH]", "copy a subtree between two ZooKeeper ensembles", 2, 3, nullptr},
 };
 
 /// Returns the operation called `word`, or nullptr if there is none.
 const Operation* find_operation(const std::string& word) {
-    const auto operation = std::find_if(std::begin(operation_table), std::end(operation_table),
-                                        [&](const Operation& each) { return word == each.word; });
+    const auto* operation = std::ranges::find(operation_table, word, &Operation::word);
     return operation == std::end(operation_table) ? nullptr : operation;
+}
+
+/// `options.words` must be valid, and must not name `copy`.
+Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options) {
+    const std::vector<std::string>& words = options.words;
+    const std::string path = words.size() > 1 ? words[1] : "/";
+    const auto data = words.size() > 2 ? decode_argument(words[2]) : std::nullopt;
+    return find_operation(words.front())->run({inspector, options, path, data});
 }
 
 }  // namespace
@@ -259,11 +243,8 @@ std::optional<std::string> find_problem_in(const std::vector<std::string>& words
     return std::nullopt;
 }
 
-Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options) {
-    const std::vector<std::string>& words = options.words;
-    const std::string path = words.size() > 1 ? words[1] : "/";
-    const auto data = words.size() > 2 ? decode_argument(words[2]) : std::nullopt;
-    return find_operation(words.front())->run({inspector, options, path, data});
+int registry_command(const Arguments& arguments) {
+    return inspect("registry", registry_manual, arguments, use_registry);
 }
 
 }  // namespace quorate::apps

@@ -6,17 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "apps/query/query_options.h"
-#include "quorate/inspector.h"
-
 namespace quorate::apps {
 
 /// Checks the operation and its arguments without contacting a member. Returns an error message, or
 /// nullopt if `words` is valid.
 std::optional<std::string> find_problem_in(const std::vector<std::string>& words);
-/// Runs the operation in `options.words`, which must be valid. `copy` is handled by copy_command.h
-/// instead.
-Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options);
 
 /// Returns the help text for the operations, with one line for each.
 std::string registry_help();

@@ -1,5 +1,3 @@
-#include "apps/registry/registry_watch.h"
-
 #include <cstdint>
 #include <iostream>
 #include <map>
@@ -12,15 +10,11 @@
 #include "apps/common/subcommand.h"
 #include "apps/query/query_output.h"
 #include "apps/query/reader_watch.h"
+#include "apps/registry/operations.h"
 
 namespace quorate::apps {
 
 namespace {
-
-/// Reads the node at `path` without its data.
-Result<InspectedRegistry> read_metadata(Inspector& inspector, const std::string& path) {
-    return inspector.subtrees({{path, 0, 0}});
-}
 
 /// Reads the node at `path` with its data, and then again with its children but without any data.
 Result<InspectedRegistry> read_with_children(Inspector& inspector, const std::string& path) {
@@ -84,14 +78,15 @@ Json describe(const std::string& path, const Seen& before, const Seen& now) {
 
 }  // namespace
 
-Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
-                    const std::string& path) {
+Result<> watch_node(const Tool& tool) {
+    Inspector& inspector = tool.inspector;
+    const std::string& path = tool.path;
     // Registry responses do not name the group, so the name comes from a status query.
     const auto member_status = inspector.status();
     if (!member_status) return member_status.error();
     const auto print = [&](const Json& event) {
-        std::cout << format_line(options.json ? Style::json : Style::readable, member_status->group,
-                                 event)
+        std::cout << format_line(tool.options.json ? Style::json : Style::readable,
+                                 member_status->group, event)
                   << std::flush;
     };
     const auto first = read_with_children(inspector, path);
@@ -99,8 +94,8 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
     Seen known = Seen::of(first->nodes);
     print(describe(path, {}, known));
     bool is_silent = false;
-    while (wait_for_next_poll(options.interval)) {
-        auto read = read_metadata(inspector, path);
+    while (wait_for_next_poll(tool.options.interval)) {
+        auto read = inspector.subtrees({{path, 0, 0}});  // only the node's metadata
         const bool has_changed = read && !known.is_as_known(read->nodes);
         if (has_changed) read = read_with_children(inspector, path);
         if (!read) {
