@@ -35,61 +35,51 @@ Result<> check_ready(const InspectedStatus& inspected) {
                                            inspected.group};
 }
 
-/// Looks again and again: a member keeps nothing of who watches it.
-class Watcher {
-public:
-    Watcher(Inspector& inspector, const InspectCommandOptions& options)
-        : inspector_(inspector), options_(options) {}
-
-    /// Until the reader of standard output is gone. An error if nobody answers the first time.
-    Result<> run() {
-        auto first = inspector_.status();
-        if (!first) return first.error();
-        tell("watching", describe_status(*first), *first);
-        nodes_.poll(inspector_, first->status.commit_index);
-        while (wait_for_next_poll(options_.interval)) look();
-        return Done{};
-    }
-
-private:
-    void look() {
-        auto answer = inspector_.status();
-        if (!answer) {
-            if (!silent_)
-                write({{"event", "silent"},
-                       {"message", translate_option_names(answer.error().message)}});
-            silent_ = true;
-            return;
-        }
-        const Json now = describe_status(*answer);
-        const Json changes = changes_between(known_, now);
-        if (silent_ || !changes.is_null()) {
-            tell(silent_ ? "answers" : "changed", changes, *answer);
-        }
-        silent_ = false;
-        for (const Json& change : nodes_.poll(inspector_, answer->status.commit_index)) {
-            write(change);
-        }
-    }
-    void tell(const char* event, const Json& fields, const InspectedStatus& answer) {
-        group_ = answer.group;
-        known_ = describe_status(answer);
-        Json line{{"event", event}};
+/// Polls the member until the reader of standard output is gone. Returns an error only if the first
+/// query fails.
+Result<> watch_member(Inspector& inspector, const InspectCommandOptions& options) {
+    auto answer = inspector.status();
+    if (!answer) return answer.error();
+    std::string group = answer->group;
+    const auto write = [&](Json line, const Json& fields = {}) {
         if (!fields.is_null()) line.update(fields);
-        write(line);
-    }
-    void write(const Json& line) {
-        std::cout << format_line(options_.json ? Style::json : Style::readable, group_, line)
+        std::cout << format_line(options.json ? Style::json : Style::readable, group, line)
                   << std::flush;
+    };
+    Json known = describe_status(*answer);
+    write({{"event", "watching"}}, known);
+    KnownNodes nodes;
+    nodes.poll(inspector, answer->status.commit_index);
+    while (wait_for_next_poll(options.interval)) {
+        const bool was_silent = !answer;
+        answer = inspector.status();
+        if (!answer && !was_silent)
+            write(
+                {{"event", "silent"}, {"message", translate_option_names(answer.error().message)}});
+        if (!answer) continue;
+        Json now = describe_status(*answer);
+        if (const Json changes = changes_between(known, now); was_silent || !changes.is_null()) {
+            group = answer->group;
+            known = std::move(now);
+            write({{"event", was_silent ? "answers" : "changed"}}, changes);
+        }
+        for (const Json& change : nodes.poll(inspector, answer->status.commit_index)) write(change);
     }
+    return Done{};
+}
 
-    Inspector& inspector_;
-    const InspectCommandOptions& options_;
-    std::string group_;
-    Json known_;
-    KnownNodes nodes_;
-    bool silent_ = false;
-};
+/// Returns a function for inspect() that prints the response to `query`.
+template <class Response>
+auto printing(Result<Response> (Inspector::*query)(),
+              std::vector<Json> (*describe)(const Response&),
+              std::string (*readable)(const Response&)) {
+    return [=](Inspector& inspector, const InspectCommandOptions& options) -> Result<> {
+        const Result<Response> answer = (inspector.*query)();
+        if (!answer) return answer.error();
+        options.json ? print(describe(*answer)) : void(std::cout << readable(*answer));
+        return Done{};
+    };
+}
 
 }  // namespace
 
@@ -131,30 +121,12 @@ int members_command(const Arguments& arguments) {
 
 int elections_command(const Arguments& arguments) {
     return inspect("elections", elections_manual, arguments,
-                   [](Inspector& inspector, const auto& options) -> Result<> {
-                       const auto answer = inspector.elections();
-                       if (!answer) return answer.error();
-                       if (options.json) {
-                           print(describe_elections(*answer));
-                       } else {
-                           std::cout << readable_elections(*answer);
-                       }
-                       return Done{};
-                   });
+                   printing(&Inspector::elections, describe_elections, readable_elections));
 }
 
 int polls_command(const Arguments& arguments) {
     return inspect("polls", polls_manual, arguments,
-                   [](Inspector& inspector, const auto& options) -> Result<> {
-                       const auto answer = inspector.polls();
-                       if (!answer) return answer.error();
-                       if (options.json) {
-                           print(describe_polls(*answer));
-                       } else {
-                           std::cout << readable_polls(*answer);
-                       }
-                       return Done{};
-                   });
+                   printing(&Inspector::polls, describe_polls, readable_polls));
 }
 
 int history_command(const Arguments& arguments) {
@@ -173,9 +145,7 @@ int history_command(const Arguments& arguments) {
 }
 
 int watch_command(const Arguments& arguments) {
-    return inspect("watch", watch_manual, arguments, [](Inspector& inspector, const auto& options) {
-        return Watcher(inspector, options).run();
-    });
+    return inspect("watch", watch_manual, arguments, watch_member);
 }
 
 int groups_command(const Arguments& arguments) {

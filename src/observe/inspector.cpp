@@ -1,6 +1,7 @@
 #include "quorate/inspector.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "base/hidden.h"
 #include "io/fork_watch.h"
@@ -27,7 +28,20 @@ public:
 
     Result<observe::QueryClient::Answer> ask(wire::Inspect question);
     Result<InspectedRegistry> read(const std::vector<SubtreeQuery>& queries,
-                                   std::optional<std::uint64_t> enough_bytes);
+                                   std::optional<std::uint64_t> enough_bytes) {
+        return observe::read_registry(std::bind_front(&Impl::ask, this), options_, queries,
+                                      enough_bytes);
+    }
+    /// Returns the member's elections or polls.
+    template <class Inspected, class Record>
+    Result<Inspected> list(wire::Inspect::Subject subject) {
+        auto answer = ask({.subject = subject, .reply_to = {}});
+        if (!answer) return answer.error();
+        auto* records = std::get_if<std::vector<Record>>(&answer->response.answer);
+        if (records == nullptr) return observe::wrong_answer();
+        return Inspected{std::string(answer->from.group), answer->response.name,
+                         answer->from.sender, std::move(*records)};
+    }
     /// Sends a request that has an effect. If it gets no response, `doubt` ends the error message.
     Result<RequestDone> order(wire::Inspect request, const char* doubt);
 
@@ -124,23 +138,11 @@ Result<InspectedStatus> Inspector::status() {
 }
 
 Result<InspectedElections> Inspector::elections() {
-    auto answer = impl_->ask({.subject = wire::Inspect::Subject::elections, .reply_to = {}});
-    if (!answer) return answer.error();
-    auto* elections = std::get_if<std::vector<ElectionRecord>>(&answer->response.answer);
-    if (elections == nullptr) return wrong_answer();
-    return InspectedElections{std::string(answer->from.group), answer->response.name,
-                              answer->from.sender, std::move(*elections)};
+    return impl_->list<InspectedElections, ElectionRecord>(wire::Inspect::Subject::elections);
 }
 
 Result<InspectedPolls> Inspector::polls() {
-    auto answer = impl_->ask({.subject = wire::Inspect::Subject::polls, .reply_to = {}});
-    if (!answer) return answer.error();
-    InspectedPolls told{
-        std::string(answer->from.group), answer->response.name, answer->from.sender, {}};
-    auto* polls = std::get_if<std::vector<PollRecord>>(&answer->response.answer);
-    if (polls == nullptr) return wrong_answer();
-    told.polls = std::move(*polls);
-    return told;
+    return impl_->list<InspectedPolls, PollRecord>(wire::Inspect::Subject::polls);
 }
 
 Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels,
@@ -150,12 +152,6 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
 
 Result<InspectedRegistry> Inspector::subtrees(const std::vector<SubtreeQuery>& queries) {
     return impl_->read(queries, {});
-}
-
-Result<InspectedRegistry> Inspector::Impl::read(const std::vector<SubtreeQuery>& queries,
-                                                std::optional<std::uint64_t> enough_bytes) {
-    return observe::read_registry([this](const wire::Inspect& question) { return ask(question); },
-                                  options_, queries, enough_bytes);
 }
 
 Result<RequestDone> Inspector::Impl::order(wire::Inspect request, const char* doubt) {
