@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -85,7 +84,7 @@ struct StepFailed {
 /// The web page of `quorate demo --page`.
 struct DemoPage {
     page::Board board;
-    std::unique_ptr<page::Server> server;
+    page::Server server;
     std::optional<page::Watch> watch;  ///< set once the first member has started
     /// How long to pause after each narration entry, so that the user can read it
     Duration pause{};

@@ -57,7 +57,7 @@ int play(const DemoOptions& options) {
     signal(SIGCHLD, SIG_DFL);
     DemoPage page;
     if (options.page) {
-        auto server = page::Server::start(options.address, page.board);
+        auto server = page::start_server(options.address, page.board);
         if (!server) return end_with("demo", server.error());
         page.server = std::move(*server);
         page.pause = options.pause;

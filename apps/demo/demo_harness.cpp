@@ -133,8 +133,8 @@ void DemoHarness::await_browser() {
     if (!has_page()) return;
     publish_narration(false);
     // With --json, standard output carries only events, so print the URL to standard error.
-    if (raw_) std::cerr << page_->server->url() << '\n';
-    write(page_->server->url() + '\n');
+    if (raw_) std::cerr << page_->server.url << '\n';
+    write(page_->server.url + '\n');
     print_paragraph(
         "Open this URL in a browser. The demo starts when the page loads, or after 30 s.");
     print_paragraph("");

@@ -33,11 +33,11 @@ Result<> serve_page(const InspectCommandOptions& options) {
         return opened.error();
     }
     page::Board board;
-    const auto server = page::Server::start(options.page.address, board, options.page.access);
+    const auto server = page::start_server(options.page.address, board, options.page.access);
     if (!server) return server.error();
     const page::Watch watch(options.inspector, board, options.page.shows_data, state);
     // If the URL cannot be printed, return success here: main() reports the write error.
-    if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};
+    if (!(std::cout << server->url << '\n' << std::flush)) return Done{};
     while (poll(&signals, 1, -1) <= 0) {
     }
     // Skip the destructors: the state is already saved, and the threads may block for a long time

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "apps/common/budget_output.h"
 #include "apps/common/clock_output.h"
 #include "apps/common/machine_output.h"
+#include "apps/common/path_output.h"
 #include "apps/common/transfer_output.h"
 #include "apps/common/verdict.h"
-#include "apps/page/network_paths.h"
 #include "apps/page/programs.h"
 #include "apps/page/text.h"
 #include "support/reserved_properties.h"
@@ -54,6 +55,30 @@ Json describe_member(const Roster::Entry& entry, const char* condition, bool lea
             {"condition", condition},
             {"gone_ms", entry.lost_ms ? Json(*entry.lost_ms) : Json()},
             {"properties", std::move(properties)}};
+}
+
+/// Returns the fields `paths` and `paths_left_out`, given one sample per member.
+Json describe_paths(const std::vector<const StatusSample*>& members) {
+    constexpr std::size_t max_rows = 100;
+    std::vector<std::pair<const InspectedStatus*, const PathStatus*>> rows;
+    for (const StatusSample* member : members) {
+        for (const PathStatus& path : member->response->paths)
+            rows.emplace_back(member->response.get(), &path);
+    }
+    std::ranges::sort(rows, {}, [](const auto& row) {
+        return std::tuple(!health::is_faulty(*row.second),
+                          std::tie(row.first->name, row.second->name, row.second->endpoint));
+    });
+    Json table = Json::array();
+    for (const auto& [from, path] : rows) {
+        if (table.size() == max_rows) break;
+        table.push_back(describe_path(*path));
+        table.back().update({{"name", as_text(path->name)},
+                             {"endpoint", as_text(path->endpoint)},
+                             {"from", as_text(from->name)},
+                             {"faulty", health::is_faulty(*path)}});
+    }
+    return {{"paths", table}, {"paths_left_out", rows.size() - table.size()}};
 }
 
 }  // namespace
@@ -153,15 +178,6 @@ std::vector<health::Finding> Present::diagnose(const View& view, const Inspected
     return findings;
 }
 
-/// Returns the assessment of a standby group, or nullopt for any other group.
-std::optional<standby::Assessment> Present::assess(const GroupStatus& status, bool is_complete) {
-    std::optional<standby::Assessment> assessment = standby::assess(status);
-    // The roster shows no program once every controller has left, which is an outage.
-    is_standby_ = assessment || has_switchovers_ || (is_standby_ && !is_complete);
-    if (!is_standby_ || assessment) return assessment;
-    return standby::Assessment{standby::Redundancy::down, "no program is active", "", {}};
-}
-
 /// Returns how many members the group should have. A leaderless group need not state a size, and
 /// its status then shows a default. So it should have as many members as were ever alive at once,
 /// or its stated size if it reports that members are missing.
@@ -245,8 +261,12 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             members.push_back(describe_member(each, "gone", false, hides_data_));
             add_program_of(each.member, status, members.back());
         }
-        const auto programs = assess(status, view.is_formed() && missing == 0);
-        now["standby"] = programs ? describe_standby(programs) : Json();
+        const auto programs = standby::assess(status);
+        // The roster shows no program once every controller has left, which is an outage.
+        is_standby_ =
+            programs || has_switchovers_ || (is_standby_ && (!view.is_formed() || missing > 0));
+        const standby::Assessment outage{standby::Redundancy::down, "no program is active", "", {}};
+        now["standby"] = is_standby_ ? describe_standby(programs.value_or(outage)) : Json();
         if (std::exchange(paths_second_, now_ms / 1000) != now_ms / 1000)
             paths_ = describe_paths(view.responding());
         now.update(paths_);

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +11,6 @@
 #include "apps/page/roster.h"
 #include "apps/page/sample.h"
 #include "health/diagnosis.h"
-#include "standby/program_status.h"
 
 namespace quorate::apps::page {
 
@@ -38,7 +36,6 @@ private:
     struct View;
     std::vector<health::Finding> diagnose(const View& view, const InspectedStatus& group,
                                           std::int64_t now_ms);
-    std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
     std::uint32_t expected_size(const InspectedStatus& response, bool is_coordinated);
 
     bool hides_data_;

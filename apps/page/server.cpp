@@ -7,7 +7,6 @@
 #include "apps/page/files.h"
 #include "apps/page/listeners.h"
 #include "apps/page/text.h"
-#include "http/server.h"
 #include "support/host_text.h"
 
 namespace quorate::apps::page {
@@ -97,13 +96,7 @@ http::Response respond_to(const http::Request& request, const HostFilter& filter
 
 }  // namespace
 
-Server::Server(std::string url, std::unique_ptr<http::Server> http)
-    : url_(std::move(url)), http_(std::move(http)) {}
-
-Server::~Server() = default;
-
-Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board& board,
-                                              const Access& access) {
+Result<Server> start_server(const std::string& address, Board& board, const Access& access) {
     auto listeners = listen_on(address);
     if (!listeners) return listeners.error();
     const auto handler = [&board, filter = HostFilter(*listeners, access),
@@ -115,7 +108,7 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
     auto http = http::Server::start(std::move(listeners->sockets), handler, {"the web server"});
     if (!http) return http.error();
     std::string url = "http://" + listeners->host + ':' + std::to_string(listeners->port) + '/';
-    return std::unique_ptr<Server>(new Server(std::move(url), std::move(*http)));
+    return Server{std::move(url), std::move(*http)};
 }
 
 }  // namespace quorate::apps::page

@@ -1,9 +1,6 @@
 // The read-only web server of `quorate page`. It serves the status page's embedded files at /, and
 // the status as JSON (held by a Board, see board.h) at /data.
 //
-//   auto server = page::Server::start("127.0.0.1:8800", board);
-//   if (server) std::cout << (*server)->url() << '\n';
-//
 // Requests are handled on one thread, which blocks signals.
 #pragma once
 
@@ -12,11 +9,7 @@
 #include <vector>
 
 #include "apps/page/board.h"
-#include "quorate/result.h"
-
-namespace quorate::http {
-class Server;
-}
+#include "http/server.h"
 
 namespace quorate::apps::page {
 
@@ -28,23 +21,13 @@ struct Access {
     std::vector<std::string> embedders = {};  ///< the sources for the CSP's frame-ancestors
 };
 
-class Server {
-public:
-    /// Starts a server on `address`; see listen_on() for its format and errors. `board` must
-    /// outlive the server.
-    static Result<std::unique_ptr<Server>> start(const std::string& address, Board& board,
-                                                 const Access& access = {});
-    ~Server();
-    Server(const Server&) = delete;
-    Server& operator=(const Server&) = delete;
-
-    const std::string& url() const { return url_; }
-
-private:
-    Server(std::string url, std::unique_ptr<http::Server> http);
-
-    const std::string url_;
-    const std::unique_ptr<http::Server> http_;
+struct Server {
+    std::string url;
+    std::unique_ptr<http::Server> http;
 };
+
+/// Starts a server on `address`; see listen_on() for its format and errors. `board` must outlive
+/// the server.
+Result<Server> start_server(const std::string& address, Board& board, const Access& access = {});
 
 }  // namespace quorate::apps::page

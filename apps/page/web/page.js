@@ -86,38 +86,47 @@ function speak(now) {
   speaking = setTimeout(() => show("spoken", sentence), untilSpoken);
 }
 
+/** Renders or hides a panel. The first call appends it to the page. */
+function panel(id, heading, isShown, view, ...facts) {
+  if (!document.getElementById(id)) {
+    const labelled = {"aria-labelledby": `${id}-heading`};
+    document.getElementById("panels").append(el(
+      id === "switchovers" ? "section.panel.wide" : "section.panel", labelled,
+      el("h2", {id: `${id}-heading`}, heading), el("div", {id, tabindex: 0, role: "group", ...labelled})));
+  }
+  document.getElementById(id).parentNode.hidden = !isShown;
+  part(id, view, ...facts);
+}
+
+/** Empty panels are hidden when switch-overs, budgets or state machines need the space. */
 function panels(now) {
   const isStandby = Boolean(now.standby);
-  // Renders or hides a panel. Empty panels are hidden when switch-overs, budgets or state machines need the space.
-  const panel = (id, isShown, view, ...facts) => {
-    document.getElementById(id).parentNode.hidden = !isShown;
-    part(id, view, ...facts);
-  };
   const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
   const {votes: allVotes = [], actions: allActions = [], machines: allMachines = [], paths: allPaths = []} = now;
   const allBudgets = now.budgets || [];
   const hasRoom = !isStandby && allMachines.length === 0 && allBudgets.length === 0;
-  panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
-  panel("budgets", allBudgets.length > 0, budgets, allBudgets, now.live && now.quorum);
-  panel("machines", allMachines.length > 0, machines, allMachines);
-  panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
-  panel("elections", true, elections, now.elections || [], now.coordinated, isStandby ? [] : now.timeline || [],
-        {leader: now.leader && now.leader.id, live: now.live, now: now.updated_ms});
-  panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, now.live, today);
-  panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, now.live, today);
+  panel("switchovers", "Switch-overs", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem,
+        today);
+  panel("budgets", "Budgets", allBudgets.length > 0, budgets, allBudgets, now.live && now.quorum);
+  panel("machines", "State machines", allMachines.length > 0, machines, allMachines);
+  panel("elections", "Elections", true, elections, now.elections || [], now.coordinated,
+        isStandby ? [] : now.timeline || [], {leader: now.leader && now.leader.id, live: now.live, now: now.updated_ms});
+  panel("votes", "Votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, now.live, today);
+  panel("actions", "Timed actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, now.live, today);
   const budgetPaths = allBudgets.map((budget) => budget.path);
-  panel("registry", hasRoom || hasUserNodes(now.registry, budgetPaths), registry, now.registry, now.data_hidden,
-        budgetPaths);
-  panel("paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
+  panel("registry", "Registry", hasRoom || hasUserNodes(now.registry, budgetPaths), registry, now.registry,
+        now.data_hidden, budgetPaths);
+  panel("transfers", "Transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
+  panel("paths", "Network paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
   stackPanels();
 }
 
 /** A landscape screen has four columns. If there are more panels, the last ones share a column in twos. */
 function stackPanels() {
-  const shown = [...document.querySelectorAll(".panel")].filter((panel) => !panel.hidden);
-  const narrow = shown.filter((panel) => !panel.classList.contains("wide"));
+  const shown = [...document.querySelectorAll(".panel")].filter((each) => !each.hidden);
+  const narrow = shown.filter((each) => !each.classList.contains("wide"));
   const excess = 2 * shown.length - narrow.length - 4;
-  narrow.forEach((panel, i) => panel.classList.toggle("half", i >= narrow.length - 2 * excess));
+  narrow.forEach((each, i) => each.classList.toggle("half", i >= narrow.length - 2 * excess));
 }
 
 let rendered;
