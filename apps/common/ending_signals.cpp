@@ -33,4 +33,10 @@ int take_over_signals(std::initializer_list<int> ending) {
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
+int read_signal(int descriptor) {
+    signalfd_siginfo info{};
+    return read(descriptor, &info, sizeof info) == sizeof info ? static_cast<int>(info.ssi_signo)
+                                                               : 0;
+}
+
 }  // namespace quorate::apps

@@ -12,5 +12,7 @@ namespace quorate::apps {
 /// thread starts, so that all of them inherit it. As PID 1, the descriptor also gets SIGQUIT,
 /// SIGPWR and SIGRTMIN+3, and the kernel reaps all children.
 int take_over_signals(std::initializer_list<int> ending);
+/// Takes one signal from such a descriptor, and returns its number, or 0 if none is pending.
+int read_signal(int descriptor);
 
 }  // namespace quorate::apps

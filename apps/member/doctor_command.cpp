@@ -2,6 +2,7 @@
 // them.
 #include <algorithm>
 #include <iostream>
+#include <iterator>
 #include <tuple>
 
 #include "apps/common/command_line.h"
@@ -45,24 +46,6 @@ auto examined_of(const MemberOptions& member) {
                     member.beacon, member.beacon_interface, member.beacon_hops, member.security,
                     member.clock, member.clock_error, member.real_time);
 }
-
-/// Groups that share their port and all else are examined once: a doctor on another host is there
-/// only once, too.
-class Examinations {
-public:
-    std::vector<Finding> findings_of(const ExaminationOptions& options) {
-        const auto same = std::find_if(done_.begin(), done_.end(), [&](const auto& each) {
-            return examined_of(each.first) == examined_of(options.member);
-        });
-        if (same != done_.end()) return same->second;
-        std::vector<Finding> findings = examine(options);
-        for (Finding& finding : examine_guard()) findings.push_back(std::move(finding));
-        return done_.emplace_back(options.member, std::move(findings)).second;
-    }
-
-private:
-    std::vector<std::pair<MemberOptions, std::vector<Finding>>> done_;
-};
 
 /// Returns how `quorate run` would read a standby's configuration file, or nullopt for any other.
 std::optional<std::variant<RunCommandOptions, HelpWanted, BadUsage>> read_for_run(
@@ -126,7 +109,7 @@ std::optional<int> examine_zoo_config(const Arguments& arguments) {
         const Finding finding{"zoo_cfg", verdict, what, "", ""};
         map["json"].as<bool>() ? print_json(finding, "") : print_text(finding);
     };
-    for (const std::string& warning : warnings_of(*config)) print(Verdict::warning, warning);
+    for (const std::string& warning : config->warnings) print(Verdict::warning, warning);
     print(Verdict::ok, file + " is valid for quorate serve");
     return exit_ok;
 }
@@ -139,11 +122,20 @@ int examine_all(const Arguments& arguments, const DoctorCommandOptions& options)
     }
     const auto* standby = for_run ? std::get_if<RunCommandOptions>(&*for_run) : nullptr;
     bool well = true;
-    Examinations examinations;
+    // Groups that share their port and all else are examined once: a doctor on another host is
+    // there only once, too.
+    std::vector<std::pair<MemberOptions, std::vector<Finding>>> examined;
     const bool several = options.groups.size() > 1;
     for (const auto& [group, examination, spec] : options.groups) {
         if (several && !options.json) std::cout << group << ":\n";
-        std::vector<Finding> findings = examinations.findings_of(examination);
+        const auto wanted = examined_of(examination.member);
+        auto same = std::ranges::find_if(
+            examined, [&](const auto& each) { return examined_of(each.first) == wanted; });
+        if (same == examined.end()) {
+            same = examined.emplace(same, examination.member, examine(examination));
+            std::ranges::move(examine_guard(), std::back_inserter(same->second));
+        }
+        std::vector<Finding> findings = same->second;
         for (Finding& finding : examine_join(spec, examination.member)) {
             // Without a group or a file, the user checks a network, and not a member's options.
             if (group.empty() && !options.has_config) finding.verdict = Verdict::warning;
@@ -156,11 +148,7 @@ int examine_all(const Arguments& arguments, const DoctorCommandOptions& options)
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = translate_option_names(std::move(*text));
             }
-            if (options.json) {
-                print_json(finding, several ? group : "");
-            } else {
-                print_text(finding);
-            }
+            options.json ? print_json(finding, several ? group : "") : print_text(finding);
             well &= finding.verdict != Verdict::failed;
         }
     }

@@ -3,11 +3,12 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <utility>
+
+#include "apps/common/ending_signals.h"
 
 namespace quorate::apps {
 
@@ -103,9 +104,9 @@ void MemberSession::wait() {
 }
 
 void MemberSession::take_signal() {
-    signalfd_siginfo info{};
-    if (read(signals_, &info, sizeof info) != sizeof info) return;
-    if (info.ssi_signo == SIGUSR1) return change_options();
+    const int number = read_signal(signals_);
+    if (number == 0) return;
+    if (number == SIGUSR1) return change_options();
     groups_.count_stop_signal();
     groups_.stop();
 }

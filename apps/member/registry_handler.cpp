@@ -215,17 +215,17 @@ void RegistryHandler::unlock(const std::string& path, const OnDone& on_done) {
         on_done);
 }
 
+void RegistryHandler::fail_oldest_announcement(const char* why) {
+    const std::shared_ptr<Announced> oldest = pending_announcements_.front();
+    report(*oldest, Error{ErrorCode::no_quorum, why});
+}
+
 void RegistryHandler::fail_overdue() {
     while (is_past(next_deadline_ms())) {
-        const bool comes =
-            !pending_announcements_.empty() && is_past(pending_announcements_.front()->deadline_ms);
-        if (comes) {
-            const std::shared_ptr<Announced> late = pending_announcements_.front();
-            report(
-                *late,
-                Error{
-                    ErrorCode::no_quorum,
-                    "the node was not created within 5 s: this member keeps trying to create it"});
+        if (!pending_announcements_.empty() &&
+            is_past(pending_announcements_.front()->deadline_ms)) {
+            fail_oldest_announcement(
+                "the node was not created within 5 s: this member keeps trying to create it");
         } else {
             report(pending_removals_.front(),
                    Error{ErrorCode::no_quorum,
@@ -243,10 +243,8 @@ std::int64_t RegistryHandler::next_deadline_ms() const {
 }
 
 void RegistryHandler::complete_all_after_leaving() {
-    while (!pending_announcements_.empty()) {
-        const std::shared_ptr<Announced> late = pending_announcements_.front();
-        report(*late, Error{ErrorCode::no_quorum, "this member has left the group"});
-    }
+    while (!pending_announcements_.empty())
+        fail_oldest_announcement("this member has left the group");
     while (!pending_removals_.empty()) report(pending_removals_.front(), Done{});
 }
 

@@ -78,6 +78,7 @@ private:
     };
 
     void report(Announced& announced, const Result<>& outcome);
+    void fail_oldest_announcement(const char* why);
     void end(Presence& presence, const OnDone& on_done);
     void complete_when_gone(const std::string& path, std::function<bool(const Node&)> is_gone,
                             OnDone on_done);

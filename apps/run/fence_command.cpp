@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <spawn.h>
 #include <strings.h>
-#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -137,8 +136,7 @@ void run_fence(GuardChannel line, const ProgramPlan& plan) {
             to_timespec(std::max<Duration>(plan.fence_deadline - boot_time(), {}));
         ppoll(all.data(), all.size(), job.status ? nullptr : &left, nullptr);
         (void)line.receive<GuardOrder>();
-        signalfd_siginfo info{};
-        (void)!read(children.get(), &info, sizeof info);
+        read_signal(children.get());
         int status = 0;
         for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
             if (ended != job.pid() || job.status) continue;

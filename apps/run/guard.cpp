@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/ioctl.h>
-#include <sys/signalfd.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 
@@ -432,8 +431,7 @@ private:
     }
 
     void reap() {
-        signalfd_siginfo info{};
-        (void)!read(children_.get(), &info, sizeof info);
+        read_signal(children_.get());
         int status = 0;
         for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
             if (hook_ && ended == hook_->pid()) hook_->status = status;

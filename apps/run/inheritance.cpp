@@ -36,10 +36,6 @@ struct KernelSignalAction {
     std::array<unsigned long, 6> rest{};
 };
 
-std::uint64_t bit_of_signal(int number) {
-    return std::uint64_t{1} << (number - 1);
-}
-
 int real_time_priority() {
     sched_param current{};
     sched_getparam(0, &current);
@@ -64,8 +60,8 @@ Inheritance Inheritance::capture() {
     for (int number = 1; number <= last_signal; ++number) {
         KernelSignalAction action;
         syscall(SYS_rt_sigaction, number, nullptr, &action, last_signal / 8);
-        if (action.handler == SIG_IGN) all.ignored_signals |= bit_of_signal(number);
-        if (sigismember(&blocked, number) == 1) all.blocked_signals |= bit_of_signal(number);
+        if (action.handler == SIG_IGN) all.ignored_signals |= signal_bit(number);
+        if (sigismember(&blocked, number) == 1) all.blocked_signals |= signal_bit(number);
     }
 
     for (std::size_t i = 0; i < changed_limits.size(); ++i) {
@@ -110,7 +106,7 @@ void Inheritance::restore() const {
     sigset_t blocked;
     sigemptyset(&blocked);
     for (int number = 1; number <= last_signal; ++number) {
-        const std::uint64_t bit = number == SIGTERM ? 0 : bit_of_signal(number);
+        const std::uint64_t bit = number == SIGTERM ? 0 : signal_bit(number);
         const KernelSignalAction action{(ignored_signals & bit) != 0 ? SIG_IGN : SIG_DFL};
         syscall(SYS_rt_sigaction, number, &action, nullptr, last_signal / 8);
         if ((blocked_signals & bit) != 0) sigaddset(&blocked, number);

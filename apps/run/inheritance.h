@@ -11,6 +11,11 @@ namespace quorate::apps {
 /// The highest priority of SCHED_FIFO and SCHED_RR.
 inline constexpr int top_priority = 99;
 
+/// Returns the bit that stands for a signal in the kernel's masks.
+constexpr std::uint64_t signal_bit(int number) {
+    return std::uint64_t{1} << (number - 1);
+}
+
 struct Inheritance {
     /// Returns the attributes of the calling thread.
     static Inheritance capture();
@@ -25,7 +30,7 @@ struct Inheritance {
     /// The runtime, deadline and period in ns, if `policy` is SCHED_DEADLINE.
     std::array<std::uint64_t, 3> reservation{};
     std::uint64_t timer_slack = 0;
-    std::uint64_t blocked_signals = 0;  ///< the signal mask; bit N-1 stands for signal N
+    std::uint64_t blocked_signals = 0;  ///< the signal mask, of signal_bit() values
     std::uint64_t ignored_signals = 0;
     /// The soft limits of RLIMIT_NOFILE, RLIMIT_RTPRIO and RLIMIT_NICE, in this order.
     std::array<std::uint64_t, 3> soft_limits{};

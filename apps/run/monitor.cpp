@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -103,8 +102,7 @@ private:
             std::min(check_due_, hook_due_) - boot_time(), {}, std::chrono::hours(1)));
         ppoll(all.data(), all.size(), &timeout, nullptr);
         while (const auto order = line_.receive<MonitorOrder>()) order_ = order;
-        signalfd_siginfo info{};
-        (void)!read(children_.get(), &info, sizeof info);
+        read_signal(children_.get());
         int status = 0;
         for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
             for (std::optional<Job>* job : {&check_, &hook_}) {

@@ -1,7 +1,6 @@
 #include "apps/run/run_session.h"
 
 #include <poll.h>
-#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -9,6 +8,7 @@
 #include <thread>
 
 #include "apps/common/descriptor.h"
+#include "apps/common/ending_signals.h"
 #include "apps/run/children.h"
 #include "apps/run/monitor.h"
 #include "support/milliseconds.h"
@@ -117,9 +117,8 @@ void RunSession::wait() {
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
     if (all[from_watchdog].revents != 0) manager_.report_alive(groups_.all());
-    signalfd_siginfo info{};
-    if (all[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info) return;
-    take_signal(static_cast<int>(info.ssi_signo));
+    if (all[from_signals].revents == 0) return;
+    if (const int number = read_signal(signals_)) take_signal(number);
 }
 
 void RunSession::take_signal(int number) {

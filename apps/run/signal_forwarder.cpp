@@ -27,10 +27,6 @@ enum class SignalSample {
     exposed,  ///< the signal may terminate the program
 };
 
-constexpr std::uint64_t signal_bit(int number) {
-    return std::uint64_t{1} << (number - 1);
-}
-
 /// Returns the number in the line "NAME: NUMBER", or 0 if there is no such line.
 std::uint64_t proc_field(const std::string& text, const std::string& name, int base = 16) {
     const std::size_t at = text.find('\n' + name + ':');

@@ -1,7 +1,6 @@
 // quorate serve FILE: runs a ZooKeeper-compatible server as a durable member of a group.
 #include <poll.h>
 #include <signal.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -174,9 +173,7 @@ private:
         poll(ready, std::size(ready), stops_ ? SlowStop::poll_ms : idle_ms);
         if (ready[from_watchdog].revents != 0)
             manager_.report_alive(std::vector<const Group*>{&group});
-        signalfd_siginfo info{};
-        if (ready[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info)
-            return;
+        if (ready[from_signals].revents == 0 || read_signal(signals_) == 0) return;
         has_second_signal_ = std::exchange(stops_, true);
         manager_.report_ready(status_, stops_);
         if (const Request request = coordinator_.stop_group(group)) stop_request_ = *request;
@@ -265,8 +262,7 @@ int serve(const po::variables_map& options) {
         complain("serve", *problem);
         return exit_internal;
     }
-    for (const std::string& warning : warnings_of(*config))
-        complain("serve", "warning: " + warning);
+    for (const std::string& warning : config->warnings) complain("serve", "warning: " + warning);
     config->member.leave_timeout = Duration::max();
     open_ports(*config);
     config->serve.log = config->member.log;

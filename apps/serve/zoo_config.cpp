@@ -256,8 +256,8 @@ void take_whitelist(ZooSettings& settings, ZooConfig& config) {
         return warning.starts_with("4lw");
     };
     if (std::ranges::any_of(words, has_blank) &&
-        std::ranges::none_of(config.syntax_warnings, is_about_list))
-        config.syntax_warnings.emplace_back(
+        std::ranges::none_of(config.warnings, is_about_list))
+        config.warnings.emplace_back(
             "an item of 4lw.commands.whitelist has a space, so it enables no command: separate the "
             "commands with commas");
     if (!words.empty()) config.serve.words = std::move(words);
@@ -349,9 +349,8 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     ZooSettings settings(text);
     refuse_misspelled_settings(settings);
     ZooConfig config;
-    config.syntax_warnings = check_foreign_syntax(settings);
+    config.warnings = check_foreign_syntax(settings);
     if (settings.problem()) return *settings.problem();
-    config.overridden.assign(settings.overridden().begin(), settings.overridden().end());
     config.component = "server";
     config.spec.durable = true;
     config.spec.size = 1;
@@ -394,7 +393,10 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
                           {"dataDir", data_dir},
                           {"maxClientCnxns", std::to_string(config.serve.most_per_address)},
                           {"serverId", std::to_string(shown_id ? *shown_id : 0)}};
-    for (const auto& [name, value] : settings.rest()) config.unknown.push_back(name);
+    for (const auto& [name, value] : settings.rest())
+        config.warnings.push_back("ignoring the unknown or unsupported setting " + name);
+    for (const std::string& name : settings.overridden())
+        config.warnings.push_back(name + " is set more than once; the last value is used");
     return config;
 }
 
@@ -414,15 +416,6 @@ std::vector<std::string> read_setting_names(const std::string& file) {
     std::vector<std::string> names;
     for (const auto& [name, value] : settings.rest()) names.push_back(in_lower_case(name));
     return names;
-}
-
-std::vector<std::string> warnings_of(const ZooConfig& config) {
-    std::vector<std::string> warnings = config.syntax_warnings;
-    for (const std::string& name : config.unknown)
-        warnings.push_back("ignoring the unknown or unsupported setting " + name);
-    for (const std::string& name : config.overridden)
-        warnings.push_back(name + " is set more than once; the last value is used");
-    return warnings;
 }
 
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {

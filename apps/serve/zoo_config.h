@@ -22,12 +22,10 @@ struct ZooConfig {
     ServeOptions serve;
     /// The server.N lines of zoo.cfg or its dynamicConfigFile; empty for a standalone server
     EnsembleConfig ensemble;
-    std::uint64_t id = 0;              ///< this server's id, from `myid`; 0 for a standalone server
-    std::string metrics;               ///< where to serve Prometheus metrics: HOST:PORT, or "off"
-    std::vector<std::string> unknown;  ///< names of settings that are ignored with a warning
-    /// Names of settings that the file sets more than once, to different values. The last one wins.
-    std::vector<std::string> overridden;
-    std::vector<std::string> syntax_warnings;  ///< from check_foreign_syntax()
+    std::uint64_t id = 0;  ///< this server's id, from `myid`; 0 for a standalone server
+    std::string metrics;   ///< where to serve Prometheus metrics: HOST:PORT, or "off"
+    /// One sentence for each setting that has doubtful syntax, is ignored, or is set more than once
+    std::vector<std::string> warnings;
 };
 
 /// Reads and parses `file`. Errors:
@@ -39,8 +37,6 @@ Result<ZooConfig> read_zoo_config(const std::string& file);
 /// dynamicConfigFile and the passwordPath settings name, but does not look for data in dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 
-/// Returns the warnings about the file from which `config` was read.
-std::vector<std::string> warnings_of(const ZooConfig& config);
 /// Returns the names that `file` sets, in lower case. The result is empty if it is unreadable.
 std::vector<std::string> read_setting_names(const std::string& file);
 /// Returns true if `host` is a wildcard address, such as 0.0.0.0.

@@ -163,10 +163,10 @@ TEST_F(ShellSyntax, ZooCfgOnlyWarnsAboutTheWhitelistAndTheSuperDigest) {
         for (const char* value : {"ruok, stat # monitoring", "\"*\"", "$A", "a\\\ntickTime=9"}) {
             const auto config = zoo_config(name + '=' + value);
             ASSERT_TRUE(config) << config.error().message;
-            ASSERT_EQ(warnings_of(*config).size(), 1U) << value;
-            EXPECT_TRUE(warnings_of(*config)[0].starts_with(name));
+            ASSERT_EQ(config->warnings.size(), 1U) << value;
+            EXPECT_TRUE(config->warnings[0].starts_with(name));
         }
-        EXPECT_TRUE(warnings_of(*zoo_config(name + "=super:\\\n  xQJm=")).empty());
+        EXPECT_TRUE(zoo_config(name + "=super:\\\n  xQJm=")->warnings.empty());
     }
 }
 

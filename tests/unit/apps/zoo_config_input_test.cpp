@@ -82,7 +82,7 @@ TEST_F(ZooConfigInput, ReportsAndIgnoresMisspelledSettingsThatWouldGrantAccess) 
     ASSERT_TRUE(config) << config.error().message;
     EXPECT_FALSE(config->serve.skips_access_lists);
     EXPECT_EQ(config->serve.super_digest, "");
-    EXPECT_EQ(config->unknown.size(), 2U);
+    EXPECT_EQ(config->warnings.size(), 2U);
 }
 
 TEST_F(ZooConfigInput, GrantsAccessOnlyForTheValuesThatDoSoInApachesServer) {
@@ -91,7 +91,7 @@ TEST_F(ZooConfigInput, GrantsAccessOnlyForTheValuesThatDoSoInApachesServer) {
         ASSERT_TRUE(config) << config.error().message;
         EXPECT_EQ(config->serve.skips_access_lists, value == "yes") << value;
         const bool is_clear = value == "yes" || value == "no" || value == "false" || value.empty();
-        EXPECT_EQ(config->unknown.empty(), is_clear) << value;
+        EXPECT_EQ(config->warnings.empty(), is_clear) << value;
     }
     for (const std::string name : {"reconfigEnabled", "quorumListenOnAllIPs"}) {
         EXPECT_TRUE(read(name + "=True"));
@@ -103,7 +103,7 @@ TEST_F(ZooConfigInput, SplitsTheWhitelistOnlyAtCommas) {
     const auto config = read("4lw.commands.whitelist=srvr dump, mntr ,,ruok *");
     ASSERT_TRUE(config) << config.error().message;
     EXPECT_EQ(config->serve.words, (std::vector<std::string>{"srvr dump", "mntr", "ruok *"}));
-    EXPECT_EQ(config->syntax_warnings.size(), 1U);
+    EXPECT_EQ(config->warnings.size(), 1U);
 }
 
 TEST_F(ZooConfigInput, UsesTheDefaultForAnEmptyLimit) {
@@ -120,7 +120,8 @@ TEST_F(ZooConfigInput, RefusesConflictingServersAndReportsOtherDuplicates) {
     const auto config = read("server.1=a:1:2\nserver.1=a:1:2\nclientPort=1\nclientPort=2");
     ASSERT_TRUE(config) << config.error().message;
     EXPECT_EQ(config->serve.port, 2);
-    EXPECT_EQ(config->overridden, std::vector<std::string>{"clientPort"});
+    EXPECT_EQ(config->warnings,
+              std::vector<std::string>{"clientPort is set more than once; the last value is used"});
 }
 
 TEST_F(ZooConfigInput, RejectsEmptyValuesQuotedPathsAndTrailingComments) {

@@ -98,7 +98,8 @@ TEST(ZooConfig, AcceptsDisabledFeaturesAndListsIgnoredSettings) {
     const auto config = parse_zoo_config(
         std::string(servers) + "sslQuorum=False\nssl.crl=true\nsnapCount=3\nskipACL=no", "1");
     ASSERT_TRUE(config) << config.error().message;
-    EXPECT_EQ(config->unknown, (std::vector<std::string>{"snapCount", "ssl.crl"}));
+    const std::string ignoring = "ignoring the unknown or unsupported setting ";
+    EXPECT_EQ(config->warnings, (std::vector{ignoring + "snapCount", ignoring + "ssl.crl"}));
     EXPECT_FALSE(config->serve.skips_access_lists);
 }
 
