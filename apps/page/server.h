@@ -23,7 +23,7 @@ struct Access {
 
 struct Server {
     std::string url;
-    std::unique_ptr<http::Server> http;
+    std::unique_ptr<http::Server> running;  ///< serves until it is destroyed
 };
 
 /// Starts a server on `address`; see listen_on() for its format and errors. `board` must outlive
