@@ -106,7 +106,7 @@ struct Serving : AmongOthers {
     TellingMailbox told;
     ClientSessionManager keeper{
         context, known, [this](const consensus::Command& command) { proposed.push_back(command); }};
-    ClientProxy desk{services, told,
+    ClientProxy desk{services_with(told),
                      [this](std::uint64_t number, const consensus::Command& command) {
                          return propose(number, command);
                      },
