@@ -211,6 +211,7 @@ void MembershipSubsystem::look_for_group() {
 }
 
 void MembershipSubsystem::on_heartbeat() {
+    drop_former_state();  // Otherwise a reset below could carry it over instead of the newer state.
     if (group_.raft) {
         leadership_transfer_->on_heartbeat();
         if (const auto finish = timings_.finish()) propose_(*finish);
