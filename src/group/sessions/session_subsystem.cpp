@@ -64,6 +64,11 @@ void SessionSubsystem::incarnation_began() {
     client_proxy_.reset();
 }
 
+void SessionSubsystem::member_ends() {
+    withdraw_lease();
+    client_proxy_.reset();  // A client may be waiting for its session outside an incarnation too.
+}
+
 void SessionSubsystem::incarnation_ends(LifeEvent) {
     withdraw_lease();
     expiry_.reset();

@@ -44,7 +44,7 @@ public:
     // ---- steps ----
     void publish_stop() { conclude(); }
     void member_leaves() override { withdraw_lease(); }
-    void member_ends() override { withdraw_lease(); }
+    void member_ends() override;
     void incarnation_began() override;
     void incarnation_ends(LifeEvent ending) override;
     void snapshot_installed(const consensus::StateMachine&) override { client_proxy_.reset(); }
