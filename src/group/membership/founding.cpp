@@ -278,10 +278,10 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 
 void Founding::on_turn() {
     if (waits_for_data()) return abandon("a peer holds the group's data");
-    // Abandon the proposal if this member's spec has changed since it proposed. Founding with the
-    // new spec would fail: the other founders accepted the old spec, and drop a FoundingDone that
-    // carries any other.
-    if (context_.options.spec != accepted_spec_) return abandon("the group's size changed");
+    // Abandon the proposal if this member's spec has changed since it proposed. The other founders
+    // computed their promises from the old timing, and drop a FoundingDone with any other spec.
+    if (context_.options.spec != accepted_spec_)
+        return abandon("the group's size or timing changed");
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
         abandon("too few members accepted it in time");

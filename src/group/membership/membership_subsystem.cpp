@@ -55,13 +55,6 @@ wire::Seniority MembershipSubsystem::seniority_for(IncarnationId receiver) {
     return seniority;
 }
 
-void MembershipSubsystem::on_other_timing() {
-    messages_.on_other_timing();
-    // Abandon a founding in progress, because the members that accepted it computed their lease
-    // grants from the previous timing.
-    if (!group_.raft && founding_.is_under_way()) founding_.abandon("the timing changed");
-}
-
 // ---- beginnings ----
 
 void MembershipSubsystem::prepare(const io::LogStore::Stored& stored) {

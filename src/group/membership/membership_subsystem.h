@@ -184,7 +184,6 @@ private:
 
     // ---- membership_subsystem.cpp ----
     wire::Seniority seniority_for(IncarnationId receiver);
-    void on_other_timing();
     void check_quorum();
     void store_data_holders();
     void rejoin_if_needed();
@@ -205,7 +204,7 @@ private:
                                               leaderless_.remove_member(id, Departure::lost);
                                       }};
     ResizeTracker sizes_{context_, group_};
-    RetimingTracker timings_{*this, [this] { on_other_timing(); }};
+    RetimingTracker timings_{*this};
     QuorumWatch watch_;
     StateFetch state_fetch_{*this, watch_};
     Adoption adoption_{*this, watch_};

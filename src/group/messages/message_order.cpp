@@ -57,7 +57,7 @@ void MessageOrder::take(Sender& sender, const wire::AppMessages& messages, Nanos
     sender.behind_since = base::never;
     if (sender.held.empty()) return;
     // The gap is being filled, so extend the wait.
-    sender.give_up_at = now + gap_timeout_;
+    sender.give_up_at = now + gap_timeout();
     while (!sender.held.empty() && sender.held.begin()->second.since + held_at_most < now) {
         drop(sender, sender.held.begin());
     }
@@ -76,7 +76,7 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
         held_bytes_ + bytes > max_held_bytes) {
         return Place::early;
     }
-    if (sender.held.empty()) sender.give_up_at = now + gap_timeout_;
+    if (sender.held.empty()) sender.give_up_at = now + gap_timeout();
     sender.held.emplace(messages.before, Held{from, messages, now});
     ++held_frames_;
     held_bytes_ += bytes;
@@ -122,7 +122,7 @@ MemberId MessageOrder::give_up_waiting(Nanos now) {
     for (auto& [id, sender] : senders_) {
         if (sender.held.empty() || now < sender.give_up_at) continue;
         skip_gap(id);
-        sender.give_up_at = now + gap_timeout_;
+        sender.give_up_at = now + gap_timeout();
         return id;
     }
     return {};
@@ -159,7 +159,7 @@ bool MessageOrder::has_departed(MemberId id) const {
 
 void MessageOrder::on_local_stall(Nanos now) {
     if (held_frames_ == 0) return;
-    for (auto& [id, sender] : senders_) sender.give_up_at = now + gap_timeout_;
+    for (auto& [id, sender] : senders_) sender.give_up_at = now + gap_timeout();
 }
 
 void MessageOrder::add_lost(Sender& sender, std::uint64_t count) {
@@ -213,18 +213,12 @@ void MessageOrder::drop_all(Sender& sender) {
 
 // ---- at the sender ----
 
-namespace {
-/// The time within which a broken connection is detected and, if possible, re-established.
-constexpr Nanos reconnect_time = std::chrono::seconds(4);
-}  // namespace
-
 SentMessages::Receiver& SentMessages::to(MemberId id) {
     const auto known = receivers_.find(id);
     if (known != receivers_.end()) return known->second;
     if (receivers_.size() >= most_) {
-        receivers_.erase(std::min_element(
-            receivers_.begin(), receivers_.end(),
-            [](const auto& a, const auto& b) { return a.second.last < b.second.last; }));
+        const auto last_sent = [](const auto& each) { return each.second.last; };
+        receivers_.erase(std::ranges::min_element(receivers_, {}, last_sent));
     }
     return receivers_[id];
 }
@@ -241,7 +235,7 @@ void SentMessages::add(Receiver& receiver, std::size_t messages, Nanos now) {
 }
 
 void SentMessages::schedule_count(Receiver& receiver, Nanos now) {
-    receiver.send_count_at = now + soon_;
+    receiver.send_count_at = now + timing_.heartbeat / 2;
     receiver.repeat_count = true;
     next_ = std::min(next_, receiver.send_count_at);
 }
@@ -251,11 +245,6 @@ void SentMessages::heard_again(MemberId id, Nanos since, Nanos now) {
     if (known != receivers_.end() && known->second.last + reconnect_time >= since) {
         schedule_count(known->second, now);
     }
-}
-
-void SentMessages::mark_count_sent(Receiver& receiver, Nanos now) {
-    receiver.send_count_at = receiver.repeat_count ? now + reconnect_time : base::never;
-    receiver.repeat_count = false;
 }
 
 }  // namespace quorate::group

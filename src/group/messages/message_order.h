@@ -10,9 +10,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/time.h"
 #include "quorate/id.h"
+#include "quorate/spec.h"
 #include "wire/frame.h"
 
 namespace quorate::group {
@@ -43,9 +45,8 @@ public:
         Nanos since{};
     };
 
-    /// Tracks at most `most` senders, and waits up to `gap_timeout` for a missing frame.
-    MessageOrder(std::size_t most, Nanos gap_timeout) : most_(most), gap_timeout_(gap_timeout) {}
-    void set_gap_timeout(Nanos gap_timeout) { gap_timeout_ = gap_timeout; }
+    /// Tracks at most `most` senders. `timing` must outlive this object, and may change.
+    MessageOrder(std::size_t most, const Timing& timing) : most_(most), timing_(timing) {}
 
     Place place(const wire::Header& from, const wire::AppMessages& messages, Nanos now);
     /// Removes and returns the sender's held frame that is now next in order, or nullopt if there
@@ -102,6 +103,10 @@ private:
         Nanos behind_since = base::never;
     };
 
+    /// Returns how long to wait for a missing frame.
+    Nanos gap_timeout() const {
+        return std::max<Nanos>(2 * timing_.heartbeat, std::chrono::milliseconds(100));
+    }
     Sender& sender_of(MemberId id);
     void add_lost(Sender& sender, std::uint64_t count);
     void forget_one();
@@ -114,7 +119,7 @@ private:
     void drop_all(Sender& sender);
 
     std::size_t most_;
-    Nanos gap_timeout_;
+    const Timing& timing_;
     std::map<MemberId, Sender> senders_;
     /// True if senders_ has overflowed and dropped a sender since the last clear().
     bool forgot_ = false;
@@ -137,11 +142,9 @@ public:
         bool repeat_count = false;
     };
 
-    /// `soon` is the delay from the last message to the first frame that carries only the count; it
-    /// must not exceed one heartbeat. At most `most` receivers are tracked. The count of a
-    /// forgotten receiver restarts at 0, which the receiver detects.
-    SentMessages(std::size_t most, Nanos soon) : most_(most), soon_(soon) {}
-    void set_soon(Nanos soon) { soon_ = soon; }
+    /// Tracks at most `most` receivers. The count of a forgotten receiver restarts at 0, which the
+    /// receiver detects. `timing` must outlive this object, and may change.
+    SentMessages(std::size_t most, const Timing& timing) : most_(most), timing_(timing) {}
 
     Receiver& to(MemberId id);
     /// Returns a copy of the record for `id`, which is empty if nothing was sent to that member.
@@ -160,7 +163,9 @@ public:
         for (auto& [id, receiver] : receivers_) {
             if (receiver.send_count_at <= now) {
                 send(id, receiver.count);
-                mark_count_sent(receiver, now);
+                receiver.send_count_at = std::exchange(receiver.repeat_count, false)
+                                             ? now + reconnect_time
+                                             : base::never;
             }
             next_ = std::min(next_, receiver.send_count_at);
         }
@@ -171,11 +176,13 @@ public:
     void clear() { receivers_.clear(); }
 
 private:
-    static void mark_count_sent(Receiver& receiver, Nanos now);
+    /// The time within which a broken connection is detected and, if possible, re-established.
+    static constexpr Nanos reconnect_time = std::chrono::seconds(4);
+
     void schedule_count(Receiver& receiver, Nanos now);
 
     std::size_t most_;
-    Nanos soon_;
+    const Timing& timing_;
     Nanos next_ = base::never;  ///< No count-only frame is due before this time.
     std::map<MemberId, Receiver> receivers_;
 };

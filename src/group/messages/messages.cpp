@@ -35,14 +35,6 @@ bool outlasts_leadership(const wire::AppMessage& message) {
 }
 }  // namespace
 
-Messages::Messages(const Services& services, TakeOther take_other)
-    : Services(services),
-      take_other_(std::move(take_other)),
-      sent_(context_.options.member.peers, {}),
-      order_(context_.options.member.peers, {}) {
-    on_other_timing();
-}
-
 std::optional<Error> Messages::check_receiver(MemberId to) const {
     const MemberRecord* member = group_.find(to);
     if (!context_.life.is_joined()) return Error{ErrorCode::unknown_member, not_in_the_group};
@@ -413,10 +405,6 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     // too, because a queued frame is delivered only if its sender is in the roster.
     deliver(id, {}, order_.take_lost(id) + drop_waiting(id));
     order_.set_departed(id, true);
-}
-
-void Messages::heard_again(MemberId id, Nanos since) {
-    sent_.heard_again(id, since, context_.now());
 }
 
 void Messages::starts_again(MemberId id) {

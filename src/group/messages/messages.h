@@ -29,7 +29,8 @@ public:
     /// Receives the messages that other classes handle: questions and answers (request_response.h),
     /// and published messages (pub_sub.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
-    Messages(const Services& services, TakeOther take_other);
+    Messages(const Services& services, TakeOther take_other)
+        : Services(services), take_other_(std::move(take_other)) {}
 
     // ---- sending ----
     /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
@@ -72,7 +73,7 @@ public:
     /// Call when member `id` is heard again after being silent from time `since`. If the last
     /// messages to `id` may have been lost, schedules a frame with the message count, so that `id`
     /// can detect the loss.
-    void heard_again(MemberId id, Nanos since);
+    void heard_again(MemberId id, Nanos since) { sent_.heard_again(id, since, now()); }
     /// on_farewell() and on_member_left() deliver a departing sender's buffered out-of-order
     /// frames, and report its missing messages as lost. Call them before posting MemberLeft.
     void on_farewell(const wire::Header& from, const wire::Farewell& farewell);
@@ -80,12 +81,6 @@ public:
     void on_member_joined(MemberId id) { order_.set_departed(id, false); }
     /// Call after this process was paused. Restarts the waits for missing frames.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
-    /// Recomputes the timeouts from context.timing().
-    void on_other_timing() {
-        const Nanos heartbeat = context_.timing().heartbeat;
-        sent_.set_soon(heartbeat / 2);
-        order_.set_gap_timeout(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
-    }
     /// Call when member `id` has restarted. Resets the message counts in both directions, and drops
     /// the queued frames from `id`.
     void starts_again(MemberId id);
@@ -136,12 +131,12 @@ private:
     TakeOther take_other_;
     std::vector<Batch> batches_;
     std::uint64_t sequence_ = 0;
-    SentMessages sent_;
+    SentMessages sent_{context_.options.member.peers, context_.timing()};
     TopicFilters filters_{context_, group_, [this](MemberId to, std::uint32_t query) {
                               return send_count(to, query);
                           }};
     Nanos sent_to_all_at_ = base::long_ago;
-    MessageOrder order_;
+    MessageOrder order_{context_.options.member.peers, context_.timing()};
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     KnownLeaders leaders_;

@@ -97,7 +97,6 @@ bool RetimingTracker::take(const Timing& timing, std::uint32_t retimings) {
                       " ms, election timeout " + base::in_milliseconds(timing.election_min) +
                       " to " + base::in_milliseconds(timing.election_max) + " ms, peer timeout " +
                       base::in_milliseconds(timing.peer_timeout) + " ms");
-    changed_();
     return true;
 }
 

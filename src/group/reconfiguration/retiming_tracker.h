@@ -8,7 +8,6 @@
 //   if (auto finish = timings.finish()) propose(*finish);
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <utility>
 
@@ -26,9 +25,7 @@ bool is_retimed(const GroupState& group);
 
 class RetimingTracker : Services {
 public:
-    /// `changed` is called after context.timing() has changed.
-    RetimingTracker(const Services& services, std::function<void()> changed)
-        : Services(services), changed_(std::move(changed)) {}
+    explicit RetimingTracker(const Services& services) : Services(services) {}
 
     /// Begins the startup wait: for election_min, this member grants no vote and no lease. Before a
     /// restart, it may have granted a leader a lease that has not expired yet. If
@@ -70,7 +67,6 @@ private:
     void expect_leases_of(Nanos longest);
     Nanos longest_in_log() const;
 
-    const std::function<void()> changed_;
     Nanos started_at_{};  ///< The time when this member started (Moment::raw).
     /// The leader's wait for old leases to expire after the Retime at index `since`.
     struct Wait {

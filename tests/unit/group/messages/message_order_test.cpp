@@ -36,7 +36,8 @@ protected:
     }
 
     const MemberId sender{1, 1};
-    MessageOrder order{4, patience};
+    const Timing timing{.heartbeat = patience / 2};
+    MessageOrder order{4, timing};
 };
 
 TEST_F(AMessageOrder, accepts_consecutive_frames_and_rejects_duplicates) {

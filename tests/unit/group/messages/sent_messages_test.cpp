@@ -26,7 +26,8 @@ protected:
     }
 
     const MemberId receiver{1, 1};
-    SentMessages sent{4, 25ms};
+    const Timing timing{.heartbeat = 50ms};
+    SentMessages sent{4, timing};
 };
 
 TEST_F(TheSentMessages, count_is_sent_after_a_burst_and_repeated_once) {
