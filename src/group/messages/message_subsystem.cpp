@@ -63,12 +63,12 @@ void MessageSubsystem::handle(io::Publish& command, const Intake& intake) {
 
 void MessageSubsystem::handle(const wire::Header& from, const wire::AppMessages& frame) {
     messages_.arrived(from, frame);
-    if (frame.filter_query != 0) filter_grants_.grant(from.sender, frame.filter_query);
+    if (frame.filter_query != 0) news_.grant(from.sender, frame.filter_query);
 }
 
 void MessageSubsystem::handle(const wire::Header& from, const wire::TopicFilter& frame) {
     if (frame.step == wire::TopicFilter::Step::confirm)
-        return filter_grants_.confirmed(from.sender, frame.number);
+        return news_.confirmed(from.sender, frame.number);
     messages_.update_filter(from.sender, frame);
 }
 
@@ -88,7 +88,7 @@ void MessageSubsystem::handle(const consensus::RosterJoined& effect) {
 void MessageSubsystem::member_ends() {
     mirrors_.stop();
     messages_.stop_awaiting_filters();
-    filter_grants_.stop();
+    news_.stop();
 }
 
 void MessageSubsystem::incarnation_ends(LifeEvent) {
@@ -98,7 +98,7 @@ void MessageSubsystem::incarnation_ends(LifeEvent) {
 
 void MessageSubsystem::on_heartbeat() {
     messages_.on_heartbeat();
-    filter_grants_.on_heartbeat();
+    news_.on_heartbeat();
     questions_.on_heartbeat();
 }
 

@@ -65,8 +65,7 @@ private:
     Messages messages_;
     HandOverDelay hand_over_;
     RequestResponse questions_{context_, group_, messages_};
-    FilterGrants filter_grants_{*this};
-    PubSub news_{context_, messages_, filter_grants_};
+    PubSub news_{*this, messages_};
     Mirrors mirrors_{*this};
 };
 

@@ -31,8 +31,7 @@ struct Reader : AmongOthers {
     using Topics = std::vector<std::string>;
     RequestId request = 0;
     Messages messages{services, [](MemberId, const wire::AppMessage&) {}};
-    FilterGrants grants{services};
-    PubSub news{context, messages, grants};
+    PubSub news{services, messages};
 };
 
 std::string about(const std::string& topic) {
@@ -62,20 +61,20 @@ TEST(PubSub, FindsAPrefixThatSortsBeforeOtherSubscriptions) {
 TEST(PubSub, WaitsForAGrantToExpireOnTheRawClock) {
     Reader here;
     here.meet(2);
-    here.grants.grant(member(2), 1);
+    here.news.grant(member(2), 1);
     here.news.subscribe({1, "a", true});
     here.context.time.monotonic += topic_filter_lease;  // as if a time daemon had slewed it
-    here.grants.on_heartbeat();
+    here.news.on_heartbeat();
     EXPECT_TRUE(here.told<RequestDone>().empty());
     here.context.time.raw += topic_filter_lease;
-    here.grants.on_heartbeat();
+    here.news.on_heartbeat();
     EXPECT_EQ(here.told<RequestDone>().size(), 1U);
 }
 
 TEST(PubSub, GrantsTheFilterToAPublisherThatIsNotInTheRosterYet) {
     Reader here;
     here.meet(4);
-    here.grants.grant(member(4), 1);
+    here.news.grant(member(4), 1);
     EXPECT_EQ(here.sent<wire::TopicFilter>().size(), 1U);
 }
 
