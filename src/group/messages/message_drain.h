@@ -1,5 +1,5 @@
 // Waits until the receivers have read this member's unreplicated messages. Otherwise a Leave entry
-// or a successor's heartbeat (hand_over_delay.h) could overtake them on another link.
+// or a successor's heartbeat (MessageSubsystem::holds_back()) could overtake them on another link.
 //
 // A Hello is queued behind the messages on each link, so its reply acknowledges them.
 #pragma once

@@ -17,47 +17,39 @@ MessageSubsystem::MessageSubsystem(const Services& services, LogSubsystem& log,
                     lease.on_news(message.data.view());
                     news_.arrived(from, message);
                 }),
-      hand_over_(services, messages_, [&membership](MemberId id, std::uint64_t nonce) {
-          membership.challenge_behind_messages(id, nonce);
-      }) {}
+      drain_(services,
+             std::bind_front(&MembershipSubsystem::challenge_behind_messages, &membership)) {}
 
 void MessageSubsystem::handle(io::SendToGroup& command) {
-    if (!context_.life.is_joined()) {
-        context_.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
-        return;
-    }
+    if (!context_.life.is_joined())
+        return context_.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
     messages_.send(MemberId{}, wire::AppMessage::Address::group, command.request,
                    std::move(command.data), command.leader_term);
 }
 
 void MessageSubsystem::handle(io::SendToLeader& command) {
-    if (const auto error = log_.proposer().check_can_commit()) {
+    if (const auto error = log_.proposer().check_can_commit())
         return context_.failed(command.request, *error);
-    }
     messages_.send(group_.leader(), wire::AppMessage::Address::leader, command.request,
                    std::move(command.data));
 }
 
 void MessageSubsystem::handle(io::SendToMember& command) {
-    if (const auto error = messages_.check_receiver(command.to)) {
+    if (const auto error = messages_.check_receiver(command.to))
         return context_.failed(command.request, *error);
-    }
     messages_.send(command.to, wire::AppMessage::Address::member, command.request,
                    std::move(command.data), command.leader_term);
 }
 
 void MessageSubsystem::handle(io::Ask& command) {
-    if (const auto error = messages_.check_receiver(command.to)) {
+    if (const auto error = messages_.check_receiver(command.to))
         return context_.failed(command.request, *error);
-    }
     questions_.ask(command);
 }
 
 void MessageSubsystem::handle(io::Publish& command, const Intake& intake) {
-    if (!context_.life.is_joined()) {
-        context_.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
-        return;
-    }
+    if (!context_.life.is_joined())
+        return context_.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
     news_.publish(command, intake.staged);
 }
 
@@ -70,14 +62,6 @@ void MessageSubsystem::handle(const wire::Header& from, const wire::TopicFilter&
     if (frame.step == wire::TopicFilter::Step::confirm)
         return news_.confirmed(from.sender, frame.number);
     messages_.update_filter(from.sender, frame);
-}
-
-void MessageSubsystem::handle(const wire::Header& from, const wire::MirrorRequest& frame) {
-    mirrors_.handle(from.sender, frame);
-}
-
-void MessageSubsystem::handle(const wire::Header& from, const wire::MirrorBlock& frame) {
-    mirrors_.handle(from.sender, frame);
 }
 
 void MessageSubsystem::handle(const consensus::RosterJoined& effect) {
@@ -93,7 +77,7 @@ void MessageSubsystem::member_ends() {
 
 void MessageSubsystem::incarnation_ends(LifeEvent) {
     messages_.stop_awaiting_filters();
-    questions_.forget_all();
+    questions_.forget_received();
 }
 
 void MessageSubsystem::on_heartbeat() {
@@ -102,11 +86,25 @@ void MessageSubsystem::on_heartbeat() {
     questions_.on_heartbeat();
 }
 
+/// Raft treats the delay as network latency. The lease has already ended, so the wait is bounded
+/// and skips unresponsive receivers.
+bool MessageSubsystem::hold(const raft::Outgoing& timeout_now) {
+    // The transfer fails after election_max, and the successor needs a part of that time.
+    const Timing& timing = context_.timing();
+    drain_.begin(messages_,
+                 std::min<Nanos>(context_.options.drain_timeout, timing.election_max / 2),
+                 now() - timing.election_min);
+    held_ = drain_.on_turn() ? std::nullopt : std::optional(timeout_now);
+    return held_.has_value();
+}
+
 void MessageSubsystem::run() {
     messages_.flush();
     questions_.on_turn();
-    if (const auto order = hand_over_.take_due())
-        sender_.send_to(order->to, wire::RaftFrame{order->message});
+    if (!group_.leads()) held_.reset();
+    if (!held_ || !drain_.on_turn()) return;
+    sender_.send_to(held_->to, wire::RaftFrame{held_->message});
+    held_.reset();
 }
 
 }  // namespace quorate::group

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "group/core/subsystem.h"
-#include "group/messages/hand_over_delay.h"
+#include "group/messages/message_drain.h"
 #include "group/messages/mirrors.h"
 #include "group/messages/pub_sub.h"
 #include "group/messages/request_response.h"
@@ -23,14 +23,18 @@ public:
     // ---- offers ----
     /// Counts and orders each peer's messages, which membership needs when a peer comes or goes.
     Messages& direct() { return messages_; }
-    /// See HandOverDelay.
-    bool holds_back(const raft::Outgoing& outgoing) { return hand_over_.hold(outgoing); }
+    /// Returns true if `outgoing` is a TimeoutNow that this class sends later, once the receivers
+    /// have read this leader's messages. After learning of the successor, they would drop them as
+    /// stale.
+    bool holds_back(const raft::Outgoing& outgoing) {
+        return std::holds_alternative<raft::TimeoutNow>(outgoing.message) && hold(outgoing);
+    }
     bool has_mirrors() const { return mirrors_.is_in_use(); }
     io::MirrorsState required_mirrors() const { return mirrors_.required_state(); }
 
     /// Handles a HelloReply. Returns false unless it acknowledges the messages before a hand-over.
     bool acknowledge(MemberId from, std::uint64_t nonce) {
-        if (!hand_over_.acknowledge(from, nonce)) return false;
+        if (!drain_.acknowledge(from, nonce)) return false;
         wake();
         return true;
     }
@@ -45,8 +49,12 @@ public:
     void handle(const io::Subscribe& command) { news_.subscribe(command); }
     void handle(const wire::Header& from, const wire::AppMessages& frame);
     void handle(const wire::Header& from, const wire::TopicFilter& frame);
-    void handle(const wire::Header& from, const wire::MirrorRequest& frame);
-    void handle(const wire::Header& from, const wire::MirrorBlock& frame);
+    void handle(const wire::Header& from, const wire::MirrorRequest& frame) {
+        mirrors_.handle(from.sender, frame);
+    }
+    void handle(const wire::Header& from, const wire::MirrorBlock& frame) {
+        mirrors_.handle(from.sender, frame);
+    }
     void handle(const consensus::RosterJoined& effect);
 
     // ---- steps ----
@@ -61,10 +69,12 @@ public:
 private:
     bool has_shared_input() const override { return has_mirrors(); }
     void run() override;
+    bool hold(const raft::Outgoing& timeout_now);
     LogSubsystem& log_;
     Messages messages_;
-    HandOverDelay hand_over_;
-    RequestResponse questions_{context_, group_, messages_};
+    MessageDrain drain_;
+    std::optional<raft::Outgoing> held_;  ///< The TimeoutNow that waits for `drain_`.
+    RequestResponse questions_{*this, messages_};
     PubSub news_{*this, messages_};
     Mirrors mirrors_{*this};
 };

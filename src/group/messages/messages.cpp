@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "group/core/message_age.h"
-#include "standby/shared_state.h"
 
 namespace quorate::group {
 
@@ -28,10 +27,9 @@ std::size_t bytes_of(const wire::AppMessages& messages) {
 /// Returns whether `message` is delivered even if its sender has been replaced as the leader. An
 /// answer was requested by the receiver, and a standby's report on its own end commands nothing.
 bool outlasts_leadership(const wire::AppMessage& message) {
-    const std::string_view data = message.data.view();
     return message.address == wire::AppMessage::Address::answer ||
            (message.address == wire::AppMessage::Address::news &&
-            data.substr(0, data.find('\0')) == standby::ending_topic);
+            !TopicFilters::is_filterable(message));
 }
 }  // namespace
 
@@ -255,15 +253,9 @@ void Messages::arrived(const wire::Header& from, const wire::AppMessages& messag
         context_.drops.stale += messages.messages.size();
         return;
     }
-    switch (order_.place(from, messages, context_.now())) {
-        case MessageOrder::Place::next:
-            break;
-        case MessageOrder::Place::early:
-            return;
-        case MessageOrder::Place::late:
-            context_.drops.stale += messages.messages.size();
-            return;
-    }
+    const MessageOrder::Place place = order_.place(from, messages, now());
+    if (place == MessageOrder::Place::late) context_.drops.stale += messages.messages.size();
+    if (place != MessageOrder::Place::next) return;
     take_in_order(from, messages);
     take_held(from.sender);
 }
@@ -278,9 +270,8 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     const std::uint64_t lost = order_.take_lost(from.sender);
     if (messages.messages.empty() && lost == 0) return;
     const bool acquainted = context_.life.is_joined() && group_.has(from.sender);
-    const auto of_sender = static_cast<std::size_t>(
-        std::count_if(waiting_.begin(), waiting_.end(),
-                      [&](const auto& waiting) { return waiting.header.sender == from.sender; }));
+    const auto of_sender = static_cast<std::size_t>(std::ranges::count_if(
+        waiting_, [&](const auto& waiting) { return waiting.header.sender == from.sender; }));
     if (acquainted && of_sender == 0) {
         deliver(from.sender, messages, lost);
         return;

@@ -132,9 +132,7 @@ private:
     std::vector<Batch> batches_;
     std::uint64_t sequence_ = 0;
     SentMessages sent_{context_.options.member.peers, context_.timing()};
-    TopicFilters filters_{context_, group_, [this](MemberId to, std::uint32_t query) {
-                              return send_count(to, query);
-                          }};
+    TopicFilters filters_{*this, std::bind_front(&Messages::send_count, this)};
     Nanos sent_to_all_at_ = base::long_ago;
     MessageOrder order_{context_.options.member.peers, context_.timing()};
     std::deque<Waiting> waiting_;

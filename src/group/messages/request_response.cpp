@@ -52,14 +52,7 @@ bool RequestResponse::send(MemberId to, wire::AppMessage::Address address, std::
 }
 
 void RequestResponse::arrived(MemberId from, const wire::AppMessage& message) {
-    if (message.address == wire::AppMessage::Address::question) {
-        asked(from, message);
-    } else {
-        answered(from, message);
-    }
-}
-
-void RequestResponse::asked(MemberId from, const wire::AppMessage& message) {
+    if (message.address != wire::AppMessage::Address::question) return answered(from, message);
     Question question{{}, from, message.data};
     if (context_.options.member.autoreply) {
         send(from, wire::AppMessage::Address::answer, message.question, {});
@@ -100,12 +93,6 @@ void RequestResponse::on_heartbeat() {
         }
         asked_.erase(each);
     }
-}
-
-void RequestResponse::forget_all() {
-    asked_.clear();
-    waiting_.clear();
-    first_timeout_ = base::never;
 }
 
 }  // namespace quorate::group

@@ -15,10 +15,10 @@
 
 namespace quorate::group {
 
-class RequestResponse {
+class RequestResponse : Services {
 public:
-    RequestResponse(Context& context, const GroupState& group, Messages& messages)
-        : context_(context), group_(group), messages_(messages) {}
+    RequestResponse(const Services& services, Messages& messages)
+        : Services(services), messages_(messages) {}
 
     // ---- requests from the component ----
     void ask(io::Ask& command);
@@ -35,11 +35,10 @@ public:
         if (context_.now() >= first_timeout_) on_heartbeat();
         context_.timers.arm(Timer::questions, first_timeout_);
     }
-    /// Forgets the sent and the received questions. Call it when the incarnation ends.
-    void forget_all();
+    /// Forgets the received questions when the incarnation ends. RequestLedger fails the sent ones.
+    void forget_received() { waiting_.clear(); }
 
 private:
-    void asked(MemberId from, const wire::AppMessage& message);
     void answered(MemberId from, const wire::AppMessage& message);
     bool send(MemberId to, wire::AppMessage::Address address, std::uint32_t number, Payload data,
               raft::Term leader_term = 0);
@@ -59,8 +58,6 @@ private:
         std::uint32_t number = 0;
     };
 
-    Context& context_;
-    const GroupState& group_;
     Messages& messages_;
     std::map<std::uint32_t, Asked> asked_;
     std::uint32_t last_number_ = 0;

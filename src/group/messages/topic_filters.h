@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/recycling.h"
-#include "group/core/frame_sender.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
@@ -22,14 +22,14 @@ inline constexpr Nanos topic_filter_lease = std::chrono::seconds(2);
 /// Returns the hash that stands for `prefix` in a wire::TopicFilter.
 std::uint32_t hash_of_prefix(std::string_view prefix);
 
-class TopicFilters {
+class TopicFilters : Services {
 public:
     /// Sends the query with the given number to the given member. Returns false if that fails.
     using Query = std::function<bool(MemberId, std::uint32_t)>;
     using Frames = base::RecyclingVector<wire::AppMessages>;
 
-    TopicFilters(Context& context, const GroupState& group, Query query)
-        : context_(context), group_(group), query_(std::move(query)) {}
+    TopicFilters(const Services& services, Query query)
+        : Services(services), query_(std::move(query)) {}
 
     /// Returns whether `message` is a published one that a filter may exclude.
     static bool is_filterable(const wire::AppMessage& message);
@@ -76,8 +76,6 @@ private:
     static bool matches(const Filter& filter, const wire::AppMessage& message);
     void ask(MemberId to, Filter& filter);
 
-    Context& context_;
-    const GroupState& group_;
     const Query query_;
     base::RecyclingMap<MemberId, Filter> filters_;
     base::RecyclingMap<MemberId, Held> held_;

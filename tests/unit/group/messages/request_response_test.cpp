@@ -36,7 +36,7 @@ struct Asker : AmongOthers {
     Messages messages{services, [this](MemberId from, const wire::AppMessage& message) {
                           questions.arrived(from, message);
                       }};
-    RequestResponse questions{context, known, messages};
+    RequestResponse questions{services, messages};
 };
 
 TEST(RequestResponse, MatchEachAnswerToItsRequest) {
