@@ -156,6 +156,12 @@ struct Context {
     void wake_at(Nanos moment) { timers.arm(Timer::heartbeat, moment); }
 
     Nanos now() const { return time.monotonic; }
+    /// Returns whether `next_at` has come, and if so, moves it to `interval` from now.
+    bool may_repeat(Nanos& next_at, Nanos interval) const {
+        if (now() < next_at) return false;
+        next_at = now() + interval;
+        return true;
+    }
     const Timing& timing() const { return options.spec.timing; }
     Nanos longest_lease() const { return std::max(timing().election_min, retimed.former_lease); }
     /// Returns how long a peer may be silent before it is removed from the peer table. Members of

@@ -194,6 +194,12 @@ public:
         return peer != nullptr && peer->is_dead();
     }
 
+    /// Returns Peer::left_cleanly, or false if the peer is unknown.
+    bool has_left_cleanly(MemberId id) const {
+        const Peer* peer = find(id);
+        return peer != nullptr && peer->left_cleanly;
+    }
+
     // ---- the needs for Hellos, which HelloScheduler meets ----
     /// The last time that a HelloReply was late, which suggests congestion (discovery_rules.h).
     Nanos congested_at = base::long_ago;

@@ -22,6 +22,8 @@ public:
 protected:
     const Services& services() const { return *this; }
     Nanos now() const { return context_.now(); }
+    /// Returns whether this member holds Raft's lease. It must be in an incarnation.
+    bool holds_raft_lease() const { return context_.time.elapsed < group_.raft->lease_until(); }
     /// Requests a Hello to check a report that may be stale or forged, at most once per heartbeat.
     void verify(const std::string& endpoint) const {
         peers_.request_reply(endpoint, now(), now() - context_.timing().heartbeat);

@@ -163,8 +163,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     // Only a Hello shows that the newcomer is no older process.
     if (id != context_.self && peers_.level_of(id) == 0)
         return peers_.request_reply(request.self.endpoint, context_.now());
-    if (context_.now() < newcomer.propose_at) return;
-    newcomer.propose_at = context_.now() + context_.timing().election_max;
+    if (!context_.may_repeat(newcomer.propose_at, context_.timing().election_max)) return;
     context_.audit.record_join(sender_.origin_of(id), request.self.name);
     // Mark a tie-breaker in its Join, so that no poll opens with it in the electorate.
     std::vector<Property> properties;
@@ -204,9 +203,7 @@ void Admission::on_heartbeat() {
         const bool silent =
             failure_detector_.is_silent(member.id, std::max(watch_.led_since(), since));
         if (!silent && !peers_.is_dead(member.id)) continue;
-        Nanos& again_at = evicting_[member.id];
-        if (context_.now() < again_at) continue;
-        again_at = context_.now() + context_.timing().election_max;
+        if (!context_.may_repeat(evicting_[member.id], context_.timing().election_max)) continue;
         context_.log_info("evicting member " + member.name +
                           (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});

@@ -4,6 +4,7 @@
 
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
+#include "group/membership/founders.h"
 
 namespace quorate::group {
 
@@ -53,17 +54,16 @@ bool Adoption::has_writes() const {
 /// Returns whether the running members could found the group again without the survivor. They
 /// cannot if the quorum depends on a join_only member, or if one member of a pair continues alone.
 bool Adoption::has_founders() const {
-    std::uint32_t members = 0;
-    std::uint32_t witnesses = 0;
+    FounderCount count;
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = peers_.find(member.id);
         const bool only_joins = member.id == context_.self
                                     ? context_.life.only_joins()
                                     : peer == nullptr || peer->standing.only_joins;
         if (member.role != Role::observer && !only_joins && watch_.is_alive(member.id))
-            ++(member.role == Role::witness ? witnesses : members);
+            count.add(member.role);
     }
-    return members + std::min(members, witnesses) >= context_.options.spec.founders();
+    return count.usable() >= context_.options.spec.founders();
 }
 
 bool Adoption::is_due(const Peer& peer, Nanos age) const {

@@ -85,8 +85,7 @@ bool ApplicationFilter::queries_roster() {
         const Peer* peer = peers_.find(member.id);
         const bool is_known = peer != nullptr && (peer->newest_level != 0 || peer->is_dead());
         if (member.id == context_.self || is_known) continue;
-        peers_.request_reply(sender_.endpoint_of(member.id), context_.now(),
-                             context_.now() - context_.timing().heartbeat);
+        verify(member.id);
         queries = true;
     }
     return queries;

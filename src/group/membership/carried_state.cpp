@@ -70,16 +70,14 @@ bool holds_state(const GroupState& group) {
 
 bool majority_has_crashed(const GroupState& group, const Peers& peers) {
     return !raft::is_quorum(group.raft->configuration(), [&](MemberId id) {
-        const Peer* peer = peers.find(id);
-        return peer == nullptr || !peer->is_dead() || peer->left_cleanly;
+        return !peers.is_dead(id) || peers.has_left_cleanly(id);
     });
 }
 
 bool other_voters_left_cleanly(const Context& context, const GroupState& group,
                                const Peers& peers) {
     return std::ranges::all_of(group.raft->configuration().distinct_voters(), [&](MemberId id) {
-        const Peer* peer = peers.find(id);
-        return id == context.self || (peer != nullptr && peer->left_cleanly);
+        return id == context.self || peers.has_left_cleanly(id);
     });
 }
 

@@ -1,24 +1,17 @@
 #include "group/membership/founders.h"
 
-#include <algorithm>
-
 #include "group/membership/discovery_rules.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
 
-namespace {
-
-struct FounderCount {
-    std::size_t members = 0;
-    std::size_t witnesses = 0;
-
-    void add(Role role) { ++(role == Role::witness ? witnesses : members); }
-    /// Returns the number of possible founders. At most half of the founders may be witnesses.
-    std::size_t usable() const { return members + std::min(witnesses, members); }
-};
-
-}  // namespace
+bool reaches_quorum(const Context& context, const GroupState& group, const Peers& peers) {
+    return raft::is_quorum(group.raft->configuration(), [&](MemberId id) {
+        const Peer* peer = peers.find(id);
+        return id == context.self || (peer != nullptr && answers(context, peers, *peer) &&
+                                      peer->standing.incarnation == group.incarnation());
+    });
+}
 
 Founders find_founders(const Context& context, const GroupState& group, const Peers& peers,
                        Nanos leader_heard_at) {
@@ -65,15 +58,10 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         has_evidence |=
             !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) && !has_seat);
     }
-    const auto is_reachable = [&](MemberId id) {
-        const Peer* peer = peers.find(id);
-        return id == context.self || (peer != nullptr && answers(context, peers, *peer) &&
-                                      peer->standing.incarnation == group.incarnation());
-    };
     return {.suffice = has_evidence && all.usable() >= spec.founders(),
             .are_all = all.usable() >= spec.size,
             .outsiders_suffice = outsiders.usable() >= spec.founders(),
-            .include_quorum = raft::is_quorum(configuration, is_reachable),
+            .include_quorum = reaches_quorum(context, group, peers),
             .voter_is_returning = voter_is_returning,
             .latest_start = latest_start,
             .newest = newest};

@@ -2,11 +2,22 @@
 // peers that reply to its Hellos (docs/internals/protocol.md, Lost quorum).
 #pragma once
 
+#include <algorithm>
+
 #include "group/core/context.h"
 #include "group/core/group_state.h"
 #include "group/core/peers.h"
 
 namespace quorate::group {
+
+struct FounderCount {
+    std::size_t members = 0;
+    std::size_t witnesses = 0;
+
+    void add(Role role) { ++(role == Role::witness ? witnesses : members); }
+    /// Returns the number of possible founders. At most half of the founders may be witnesses.
+    std::size_t usable() const { return members + std::min(witnesses, members); }
+};
 
 struct Founders {
     /// True if both conditions for founding the group again hold:
@@ -28,6 +39,8 @@ struct Founders {
     MemberId newest = {};  ///< The peer that started at `latest_start`, if any.
 };
 
+/// Returns whether a quorum of this member's incarnation replies to its Hellos.
+bool reaches_quorum(const Context& context, const GroupState& group, const Peers& peers);
 /// Determines from the latest HelloReplies which peers could found a new incarnation with this
 /// member. This member must be in an incarnation.
 Founders find_founders(const Context& context, const GroupState& group, const Peers& peers,

@@ -10,6 +10,7 @@
 #include "consensus/seats.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
+#include "group/membership/founders.h"
 
 namespace quorate::group {
 
@@ -146,13 +147,9 @@ void Founding::begin_if_possible() {
         return restart_wait();
     if (fetch_.delays_founding()) return;
     const std::vector<MemberId> visible = visible_outsiders(context_, peers_);
-    const auto witnesses = static_cast<std::size_t>(std::count_if(
-        visible.begin(), visible.end(),
-        [&](const MemberId& id) { return peers_.find(id)->intro.role == Role::witness; }));
-    const std::size_t members = visible.size() + 1 - witnesses;
-    // Count no more witnesses than full members, because at most half of the voters may be
-    // witnesses.
-    const std::size_t present = members + std::min(witnesses, members);
+    FounderCount count{.members = 1};
+    for (const MemberId id : visible) count.add(peers_.find(id)->intro.role);
+    const std::size_t present = count.usable();
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
         // This member proposes a founding after enough founders have been present for a while. Too

@@ -48,10 +48,8 @@ bool Joining::on_turn() {
             "requesting to join incarnation " + standing.incarnation.hex().substr(0, 8),
             LogModule::discovery);
     }
-    if (context_.now() >= target_->ask_at) {
-        target_->ask_at = context_.now() + context_.timing().heartbeat;
-        if (!receives_state()) send_request();
-    }
+    if (context_.may_repeat(target_->ask_at, context_.timing().heartbeat) && !receives_state())
+        send_request();
     context_.timers.arm(Timer::join_request, target_->ask_at);
     return begins;
 }

@@ -57,14 +57,10 @@ raft::HandOver Leaving::hand_over_state() const {
     if (!raft::is_among(context_.self, configuration.voters) && !peers_.is_dead(last_leader_))
         return raft::HandOver::unneeded;
     // If the leader or the successor was stopped too, the whole group is stopping.
-    const MemberId successor = successor_ ? successor_->id : MemberId{};
-    const auto was_stopped = [this](MemberId id) {
-        const Peer* peer = peers_.find(id);
-        return peer != nullptr && peer->left_cleanly;
-    };
-    return !watch_.is_possible() && (was_stopped(last_leader_) || was_stopped(successor))
-               ? raft::HandOver::unneeded
-               : raft::HandOver::unknown;
+    const bool was_stopped = peers_.has_left_cleanly(last_leader_) ||
+                             (successor_ && peers_.has_left_cleanly(successor_->id));
+    return was_stopped && !watch_.is_possible() ? raft::HandOver::unneeded
+                                                : raft::HandOver::unknown;
 }
 
 /// Postpones the deadline while a hand-over makes progress.

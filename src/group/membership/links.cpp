@@ -47,9 +47,7 @@ bool Links::monitors(MemberId id) const {
 bool Links::reaches(MemberId id) {
     if (peers_.is_dead(id)) return false;
     if (group_.has(id) || !is_silent(id)) return true;
-    Nanos& again_at = retry_at_[id];
-    if (context_.now() < again_at) return false;
-    again_at = context_.now() + context_.timing().peer_timeout / 2;
+    if (!context_.may_repeat(retry_at_[id], context_.timing().peer_timeout / 2)) return false;
     sender_.close_unless_reused(sender_.endpoint_of(id));
     return true;
 }
@@ -59,8 +57,7 @@ bool Links::measures(MemberId id) const {
 }
 
 void Links::on_heartbeat() {
-    if (context_.now() >= measure_at_) {
-        measure_at_ = context_.now() + path_check_interval;
+    if (context_.may_repeat(measure_at_, path_check_interval)) {
         hubs_ = hubs_of(group_.roster());
         for (const MemberRecord& member : group_.roster()) {
             if (measures(member.id)) transport_.monitor(sender_.endpoint_of(member.id));

@@ -76,10 +76,6 @@ bool Pair::holds_every_write() const {
     return applied > 0 && group_.raft->log().keeps_vote_since(applied, context_.self);
 }
 
-bool Pair::holds_lease() const {
-    return context_.time.elapsed < group_.raft->lease_until();
-}
-
 /// Returns the time of the other voter's last frame, or the end of this member's last stall.
 Nanos Pair::silent_since() const {
     return std::max(failure_detector_.last_heard_at(other_voter()), context_.stall_ended_at);
@@ -212,7 +208,7 @@ void Pair::advance(Pending& pending) {
 }
 
 void Pair::complete_requests() {
-    if (pending_ && pending_->has_continued && group_.raft->is_up_to_date() && holds_lease() &&
+    if (pending_ && pending_->has_continued && group_.raft->is_up_to_date() && holds_raft_lease() &&
         watch_.has_confirmed_quorum())
         finish(std::nullopt);
 }
@@ -251,7 +247,7 @@ bool Pair::is_rival(MemberId id, const Peer& peer, Nanos asked_at) const {
     // A reply from before the latest configuration may describe this member's own predecessor.
     const Raft& raft = *group_.raft;
     return raft.configuration_index() == configuration_index_ && asked_at >= configured_at_ &&
-           !raft.configuration().is_voter(id) && (is_sole_voter() || holds_lease());
+           !raft.configuration().is_voter(id) && (is_sole_voter() || holds_raft_lease());
 }
 
 bool Pair::settle_rivalry(MemberId id, const Peer& rival, Nanos led_for) {

@@ -78,7 +78,6 @@ private:
 
     MemberId other_voter() const;
     bool holds_every_write() const;
-    bool holds_lease() const;
     Nanos silent_since() const;
     std::optional<Error> find_refusal() const;
     bool is_mute(const Peer& peer) const;

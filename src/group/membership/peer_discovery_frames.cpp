@@ -95,7 +95,7 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
         standing.leader_endpoint = sender_.own_endpoint();
         // A leader that is committing the removal of its own vote is no rival of the sole voter.
         const bool is_retiring = context_.options.spec.pair && !group_.raft->is_voter();
-        standing.lease = !is_retiring && context_.time.elapsed < group_.raft->lease_until();
+        standing.lease = !is_retiring && holds_raft_lease();
     } else if (standing.leader) {
         standing.leader_endpoint = sender_.endpoint_of(standing.leader);
     }

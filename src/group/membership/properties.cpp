@@ -37,9 +37,8 @@ void Properties::on_heartbeat() {
     if (!context_.is_leaderless()) {
         // The roster does not show the current properties yet. A proposal can be lost, so repeat it
         // every two heartbeats while there is a leader.
-        if (context_.now() < again_at_ || !group_.leader()) return;
-        again_at_ = context_.now() + 2 * context_.timing().heartbeat;
-        propose_(consensus::SetProperties{context_.self, own_});
+        if (group_.leader() && context_.may_repeat(again_at_, 2 * context_.timing().heartbeat))
+            propose_(consensus::SetProperties{context_.self, own_});
         return;
     }
     leaderless_.shows(context_.self, own_);

@@ -387,13 +387,8 @@ bool QuorumWatch::can_be_replaced() const {
     if (!is_empty()) return false;
     // Keep waiting for a while if a quorum still replies to Hellos. The first election takes
     // several disk writes, during which voters with slow disks seem absent.
-    const auto is_present = [&](MemberId id) {
-        const Peer* peer = peers_.find(id);
-        return id == context_.self || (peer != nullptr && answers(context_, peers_, *peer) &&
-                                       peer->standing.incarnation == group_.incarnation());
-    };
     if (context_.now() < seen_.leader_heard_at + 4 * raft::max_write_time &&
-        raft::is_quorum(group_.raft->configuration(), is_present))
+        reaches_quorum(context_, group_, peers_))
         return false;
     // A peer's data shows that a quorum has stored the founding and elected a leader. That quorum
     // can return, unless a voter has abandoned the incarnation. So do not be the first to do that:

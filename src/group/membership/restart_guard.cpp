@@ -130,8 +130,7 @@ wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     };
     if (conflicts_with(committed)) return wire::Objection::confirmed;
     if (!conflicts_with(logged) && !conflicts_with(accepted)) return wire::Objection::none;
-    return context_.time.elapsed < group_.raft->lease_until() ? wire::Objection::confirmed
-                                                              : wire::Objection::suspected;
+    return holds_raft_lease() ? wire::Objection::confirmed : wire::Objection::suspected;
 }
 
 /// Returns whether the new process `contender` may now replace the previous process with the same

@@ -174,20 +174,16 @@ Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing)
     return contest;
 }
 
-bool Rivals::holds_lease() const {
-    return group_.leads() && context_.time.elapsed < group_.raft->lease_until();
-}
-
 /// Returns whether this member holds the lease, has queried its roster, and has led for so
 /// long that a former leader's verdict has no more effect.
 bool Rivals::may_decide(const Contest& contest) const {
-    return holds_lease() && watch_.led_since() <= context_.now() - contest.pause &&
+    return holds_raft_lease() && watch_.led_since() <= context_.now() - contest.pause &&
            has_queried_roster();
 }
 
 Verdict Rivals::own_verdict(IncarnationId rival) const {
     const auto found = contests_.find(rival);
-    if (found == contests_.end() || !holds_lease()) return Verdict::none;
+    if (found == contests_.end() || !holds_raft_lease()) return Verdict::none;
     const Contest& contest = found->second;
     const bool is_valid = contest.term == group_.term() && context_.now() < contest.valid_until;
     return is_valid ? contest.verdict : Verdict::none;
@@ -297,11 +293,11 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
     const bool is_recent = context_.now() < asked_at + verdict_validity(timing);
     const bool is_ended = is_recent && theirs.seniority->verdict == Verdict::stays;
     const Ranking ranking = rank(theirs, own_standing());
-    const bool split = watch_.has_quorum() && (holds_lease() || is_ended ||
+    const bool split = watch_.has_quorum() && (holds_raft_lease() || is_ended ||
                                                (ranking.prevails && has_coexisted_with(theirs)));
     if (split) report_split(theirs.incarnation);
     if (is_ended) return outranked_by(rival, theirs.seniority->ground, true);
-    if (holds_lease()) update_verdict(contest, rival, asked_at);
+    if (holds_raft_lease()) update_verdict(contest, rival, asked_at);
     // A verdict is valid only briefly.
     peers_.request_within(rival.address.endpoint, timing.heartbeat);
     if (!watch_.has_quorum() && would_adopt(context_, rival) &&

@@ -109,7 +109,6 @@ private:
     bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
     bool must_raise_epoch() const;
-    bool holds_lease() const;
     bool may_decide(const Contest& contest) const;
     wire::Verdict own_verdict(IncarnationId rival) const;
     void update_verdict(Contest& contest, const Peer& rival, Nanos asked_at);

@@ -116,8 +116,7 @@ bool SuccessorWatch::can_complete_quorum() const {
 
 /// Returns whether `id` has ceased to be a successor without having been stopped.
 bool SuccessorWatch::has_failed(MemberId id) const {
-    const Peer* peer = peers_.find(id);
-    if (is_stopping(id) || (peer != nullptr && peer->left_cleanly)) return false;
+    if (is_stopping(id) || peers_.has_left_cleanly(id)) return false;
     return !group_.has(id) || !seems_to_stay(id);
 }
 

@@ -222,13 +222,11 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
 std::vector<MemberId> Messages::evicted_receivers() const {
     std::vector<MemberId> evicted;
     for (const auto& [id, receiver] : sent_.all()) {
-        const Peer* peer = peers_.find(id);
         // Skip receivers that are still in the roster, are dead, or left voluntarily. In a durable
         // group, `left_cleanly` does not rule out an eviction: the peer may have left, returned
         // from a backup with the same id and run, and then been evicted.
-        if (group_.has(id) ||
-            (peer != nullptr &&
-             (peer->is_dead() || (peer->left_cleanly && !context_.options.spec.durable))))
+        if (group_.has(id) || peers_.is_dead(id) ||
+            (peers_.has_left_cleanly(id) && !context_.options.spec.durable))
             continue;
         if (receiver.last + context_.forgets_after() > context_.now()) evicted.push_back(id);
     }

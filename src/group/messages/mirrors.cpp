@@ -164,8 +164,8 @@ void Mirrors::update_current(OpenMirror& mirror) {
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
         mirror.was_complete |= mirror.is_complete;
-        if (!mirror.is_complete && context_.now() >= mirror.query_at) {
-            mirror.query_at = context_.now() + context_.timing().heartbeat;
+        if (!mirror.is_complete &&
+            context_.may_repeat(mirror.query_at, context_.timing().heartbeat)) {
             for (const MemberRecord& member : group_.roster()) {
                 if (is_open(member)) request(mirror, member.id);
             }
@@ -227,8 +227,7 @@ void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
 void Mirrors::subscribe(OpenMirror& mirror) {
     const Nanos now = context_.now();
     const Timing& timing = context_.timing();
-    if (now >= mirror.ask_voters_at) {
-        mirror.ask_voters_at = now + timing.peer_timeout / 2;
+    if (context_.may_repeat(mirror.ask_voters_at, timing.peer_timeout / 2)) {
         mirror.ask_leader_at = now;
         const auto& voters = group_.raft->configuration().voters;
         std::size_t count = voters.size();
@@ -244,9 +243,7 @@ void Mirrors::subscribe(OpenMirror& mirror) {
         std::erase_if(windows_, [&](const auto& entry) { return !group_.has(entry.first); });
         mirror.incoming.discard_up_to(newest_seen(mirror));
     }
-    if (now < mirror.ask_leader_at) return;
-    mirror.ask_leader_at = now + timing.heartbeat;
-    request(mirror, leader_);
+    if (context_.may_repeat(mirror.ask_leader_at, timing.heartbeat)) request(mirror, leader_);
 }
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {

@@ -181,8 +181,7 @@ void ClientProxy::notice_other_leader() {
 }
 
 void ClientProxy::notice_losses() {
-    if (context_.now() < next_check_at_) return;
-    next_check_at_ = context_.now() + first_resend_timeout / 4;
+    if (!context_.may_repeat(next_check_at_, first_resend_timeout / 4)) return;
     // The leader appends directly to its own log, so its requests cannot be lost in transit.
     if (group_.leads()) return;
     const bool is_held_up = sender_.is_held_up(leader_);
@@ -243,10 +242,8 @@ void ClientProxy::send_keepalives() {
     wire::KeepClients ask{context_.time.elapsed, std::exchange(heard_, {})};
     unconfirmed_.insert(ask.sessions.begin(), ask.sessions.end());
     if (unconfirmed_.empty()) return;
-    if (context_.now() >= ask_again_at_) {
-        ask_again_at_ = context_.now() + context_.timing().heartbeat;
+    if (context_.may_repeat(ask_again_at_, context_.timing().heartbeat))
         ask.sessions.assign(unconfirmed_.begin(), unconfirmed_.end());
-    }
     if (ask.sessions.empty()) return;
     ask.sessions.resize(std::min(ask.sessions.size(), consensus::Clients::most));
     if (group_.leads()) {

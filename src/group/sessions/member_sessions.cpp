@@ -118,8 +118,7 @@ void MemberSessionManager::on_turn() {
     const std::set<std::uint64_t>& orphaned = group_.machine->orphaned_locks();
     std::erase_if(ending_, [&](const auto& each) { return !orphaned.contains(each.first); });
     if (orphaned.empty()) return;
-    if (now >= group_.raft->lease_until())
-        return context_.timers.arm(Timer::session_watch, context_.now());
+    if (!holds_raft_lease()) return context_.timers.arm(Timer::session_watch, context_.now());
     const Nanos former_end = leads_since_ + max_lease_duration();
     for (const std::uint64_t session : orphaned) {
         const auto confirmed = confirmed_.find(session);
@@ -129,10 +128,8 @@ void MemberSessionManager::on_turn() {
             // If the EndLocks entry has not been applied within a heartbeat, assume that it was
             // lost and propose it again.
             Nanos& again_at = ending_[session];
-            if (context_.now() >= again_at) {
-                again_at = context_.now() + context_.timing().heartbeat;
+            if (context_.may_repeat(again_at, context_.timing().heartbeat))
                 propose_(consensus::EndLocks{session});
-            }
             context_.timers.arm(Timer::orphaned_locks, again_at);
         } else {
             context_.arm_unslewed(Timer::orphaned_locks, Timer::session_watch, end - now);

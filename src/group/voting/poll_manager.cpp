@@ -93,8 +93,7 @@ void PollManager::append_votes() {
 /// because the state machine may yet reject the others.
 void PollManager::vote_for_abstainers() {
     for (auto& [id, again_at] : abstentions_) {
-        if (context_.now() < again_at) continue;
-        again_at = context_.now() + context_.timing().election_max;
+        if (!context_.may_repeat(again_at, context_.timing().election_max)) continue;
         const consensus::Poll& poll = *machine_.find_poll(id);
         const std::optional<Outcome> outcome = poll.certain_without_abstainers();
         // A yes cannot pass a consensus alone. Casting it early lets the abstainer leave.
