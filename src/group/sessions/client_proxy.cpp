@@ -207,33 +207,27 @@ void ClientProxy::on_turn() {
     if (!unconfirmed_.empty()) context_.timers.arm(Timer::client_requests, ask_again_at_);
 }
 
+/// Proposes the unsent commands of all queues, until one must wait for a later attempt.
 void ClientProxy::send() {
     bool sent_any = false;
-    while (!unsent_.empty()) {
-        const std::uint64_t key = unsent_.front();
-        const auto found = queues_.find(key);
-        if (found != queues_.end() && !send(key, found->second, sent_any)) break;
-        unsent_.pop_front();
-        if (found != queues_.end()) found->second.is_unsent = false;
-    }
-}
-
-/// Proposes the queue's unsent commands. Returns false if some must wait for a later attempt.
-bool ClientProxy::send(std::uint64_t key, RequestQueue& queue, bool& sent_any) {
-    // Start the resend timeout only with the queue's first command. Sending more commands must not
-    // extend it, because the first may have been lost.
-    if (queue.sent == 0) queue.progress_at = context_.now();
-    while (queue.sent < queue.waiting.size()) {
-        // Always send at least one request, so that the component's own requests cannot starve the
-        // clients by using up the copy budget.
-        if (std::exchange(sent_any, true) && context_.copy_budget.is_spent()) return false;
-        if (!propose_(proxy_bit | key, queue.waiting[queue.sent])) {
-            send_at_ = context_.now() + context_.timing().heartbeat / 4;
-            return false;
+    for (; !unsent_.empty(); unsent_.pop_front()) {
+        const auto found = queues_.find(unsent_.front());
+        if (found == queues_.end()) continue;
+        auto& [key, queue] = *found;
+        // Start the resend timeout only with the queue's first command. Sending more commands must
+        // not extend it, because the first may have been lost.
+        if (queue.sent == 0) queue.progress_at = now();
+        for (; queue.sent < queue.waiting.size(); ++queue.sent) {
+            // Always send at least one request, so that the component's own requests cannot starve
+            // the clients by using up the copy budget.
+            if (std::exchange(sent_any, true) && context_.copy_budget.is_spent()) return;
+            if (!propose_(proxy_bit | key, queue.waiting[queue.sent])) {
+                send_at_ = now() + context_.timing().heartbeat / 4;
+                return;
+            }
         }
-        ++queue.sent;
+        queue.is_unsent = false;
     }
-    return true;
 }
 
 /// Sends keepalives to the leader: immediately for the sessions that were just active, and once per
@@ -262,21 +256,18 @@ void ClientProxy::publish() {
         records_.clear();
         news_.lists_all = false;
     }
-    if (group_.machine && !context_.life.is_joined()) return;
-    if (group_.machine) {
-        shown_ = group_.machine->registry().tree();
-        news_.changed_at =
-            std::max(group_.machine->registry_changed_at(), group_.machine->change_number(0));
-    } else {
-        shown_ = {};
-        news_.changed_at = changed_at_;
-    }
+    const consensus::StateMachine* machine = group_.machine.get();
+    if (machine != nullptr && !context_.life.is_joined()) return;
+    news_.changed_at = machine != nullptr
+                           ? std::max(machine->registry_changed_at(), machine->change_number(0))
+                           : changed_at_;
     news_.changes = std::exchange(records_, {});
     // Publish a new `changed_at` even if the list of changes is empty, because some changes, such
     // as ACL updates, are not listed.
     if (news_.empty() && news_.changed_at == changed_at_) return;
     changed_at_ = news_.changed_at;
-    mailbox_.tell_clients(std::exchange(news_, {}), shown_);
+    mailbox_.tell_clients(std::exchange(news_, {}),
+                          machine != nullptr ? machine->registry().tree() : registry::Tree());
 }
 
 }  // namespace quorate::group

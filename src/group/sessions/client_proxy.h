@@ -72,7 +72,6 @@ private:
         /// The errors of the requests that replace_if_refused() replaced, by sequence number.
         std::map<std::uint64_t, registry::Outcome> refusals;
     };
-    using RequestQueues = std::unordered_map<std::uint64_t, RequestQueue>;
 
     /// Returns true if the request identified by `turn` came from its session's current connection,
     /// according to this member's state machine.
@@ -83,7 +82,6 @@ private:
     void notice_losses();
     void notice_other_leader();
     void send();
-    bool send(std::uint64_t key, RequestQueue& queue, bool& sent_any);
     void send_keepalives();
     void disconnect(std::uint64_t session, std::uint64_t link, bool is_over);
 
@@ -91,7 +89,7 @@ private:
     const Keep keep_;
     bool serves_ = false;
 
-    RequestQueues queues_;
+    std::unordered_map<std::uint64_t, RequestQueue> queues_;
     std::deque<std::uint64_t> unsent_;  ///< The keys of the queues that have commands to send.
     MemberId leader_;                   ///< The leader to which the outstanding commands were sent.
     raft::Term term_ = 0;
@@ -107,7 +105,6 @@ private:
 
     std::vector<registry::Recorded> records_;
     io::ClientNews news_;
-    registry::Tree shown_;
     /// The sequence number of the latest registry change that was published to the server.
     std::uint64_t changed_at_ = 0;
 };

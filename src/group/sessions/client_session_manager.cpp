@@ -1,6 +1,6 @@
 #include "group/sessions/client_session_manager.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "io/clients.h"
 
@@ -23,8 +23,7 @@ std::optional<wire::ClientsKept> ClientSessionManager::asked(const wire::KeepCli
                                                              raft::Term applied) {
     // Wait until all entries of earlier terms are applied, because such an entry may close a
     // session that still looks open here.
-    if (!group_.leads() || applied != group_.raft->term()) return std::nullopt;
-    if (context_.time.elapsed >= group_.raft->lease_until()) return std::nullopt;
+    if (!holds_raft_lease() || applied != group_.term()) return std::nullopt;
     wire::ClientsKept kept{ask.asked, {}};
     for (const std::uint64_t session : ask.sessions) {
         if (group_.machine->clients().find(session) == nullptr) continue;
@@ -41,22 +40,10 @@ void ClientSessionManager::opened(std::uint64_t session) {
     heard_[session] = context_.time.raw;
 }
 
-/// Returns true if this member may run the session timers. A previous leader can renew sessions
-/// until its lease expires, so the timers start only once this leader holds its own lease.
-bool ClientSessionManager::may_count() const {
-    if (!group_.leads()) return false;
-    return term_ == group_.term() || context_.time.elapsed < group_.raft->lease_until();
-}
-
-bool ClientSessionManager::begins_to_lead() {
-    if (term_ == group_.term() && stall_ended_at_ == context_.stall_ended_at) return false;
-    term_ = group_.term();
-    stall_ended_at_ = context_.stall_ended_at;
-    return true;
-}
-
 void ClientSessionManager::on_turn() {
-    if (!may_count()) {
+    // A previous leader can renew sessions until its lease expires, so the timers start only once
+    // this leader holds its own lease.
+    if (!group_.leads() || (term_ != group_.term() && !holds_raft_lease())) {
         term_ = 0;
         heard_.clear();
         due_.clear();
@@ -65,7 +52,9 @@ void ClientSessionManager::on_turn() {
     }
     const Nanos now = context_.time.raw;
     const auto& clients = group_.machine->clients();
-    if (begins_to_lead()) {
+    const bool has_stalled =
+        std::exchange(stall_ended_at_, context_.stall_ended_at) != context_.stall_ended_at;
+    if (std::exchange(term_, group_.term()) != group_.term() || has_stalled) {
         due_.clear();
         for (const auto& [session, client] : clients.all()) {
             heard_[session] = now;

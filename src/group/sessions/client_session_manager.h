@@ -10,20 +10,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <unordered_map>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "wire/frame.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class ClientSessionManager {
+class ClientSessionManager : Services {
 public:
-    ClientSessionManager(Context& context, const GroupState& group, Propose propose)
-        : context_(context), group_(group), propose_(std::move(propose)) {}
+    ClientSessionManager(const Services& services, Propose propose)
+        : Services(services), propose_(std::move(propose)) {}
 
     /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt unless
     /// this member leads, holds its lease, and has applied an entry of its own term. `applied` is
@@ -35,13 +32,9 @@ public:
     void on_turn();
 
 private:
-    bool may_count() const;
-    bool begins_to_lead();
     /// Returns the time from a client's last keepalive until its session is closed.
     Nanos ends_after(const consensus::Client& client) const;
 
-    Context& context_;
-    const GroupState& group_;
     const Propose propose_;
     /// The term in which this member started the session timers as leader. It is 0 if this member
     /// does not lead, or has not held its lease in the current term yet.

@@ -15,19 +15,18 @@
 #include <string>
 #include <string_view>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class Expiry {
+class Expiry : Services {
 public:
     /// The most nodes that a new leader reads in one loop iteration, and the most removals that may
     /// be unapplied. So neither the loop nor the log is blocked by a large registry.
     static constexpr std::size_t batch_size = 256;
 
-    Expiry(Context& context, const GroupState& group, Propose propose)
-        : context_(context), group_(group), propose_(std::move(propose)) {}
+    Expiry(const Services& services, Propose propose)
+        : Services(services), propose_(std::move(propose)) {}
 
     /// On the leader, updates the timers and proposes the removal of the expired nodes. Call it
     /// after each change of the registry.
@@ -51,8 +50,6 @@ private:
     Nanos timeout_of(const registry::Node& node) const;
     void propose_first_of(Deadlines& list);
 
-    Context& context_;
-    const GroupState& group_;
     const Propose propose_;
     /// The tree that the timers reflect. It is empty unless this member leads.
     std::optional<registry::Tree> seen_;

@@ -13,7 +13,6 @@
 #include <map>
 
 #include "group/core/services.h"
-#include "wire/frame.h"
 
 namespace quorate::group {
 

@@ -25,13 +25,11 @@ void SessionSubsystem::handle(const io::SendTransaction& command) {
 }
 
 void SessionSubsystem::handle(const wire::Header& from, const wire::KeepSession& frame) {
-    if (!group_.raft) return;
-    member_sessions_->asked(from.sender, frame, log_.driver().applied_term());
+    if (group_.raft) member_sessions_->asked(from.sender, frame, log_.driver().applied_term());
 }
 
 void SessionSubsystem::handle(const wire::Header& from, const wire::SessionKept& frame) {
-    const bool awaited = group_.raft && from.sender == group_.leader();
-    if (awaited) session_lease_->answered(frame);
+    if (group_.raft && from.sender == group_.leader()) session_lease_->answered(frame);
 }
 
 void SessionSubsystem::handle(const wire::Header& from, const wire::KeepClients& frame) {
@@ -59,8 +57,8 @@ void SessionSubsystem::incarnation_began() {
     lock_revoker_.emplace(services(), [this](const consensus::Command& command) {
         log_.proposer().propose(command);
     });
-    client_sessions_.emplace(context_, group_, log_.appends());
-    expiry_.emplace(context_, group_, log_.appends());
+    client_sessions_.emplace(services(), log_.appends());
+    expiry_.emplace(services(), log_.appends());
     client_proxy_.reset();
 }
 

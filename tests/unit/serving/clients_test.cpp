@@ -105,7 +105,7 @@ struct Serving : AmongOthers {
     bool refuses = false;
     TellingMailbox told;
     ClientSessionManager keeper{
-        context, known, [this](const consensus::Command& command) { proposed.push_back(command); }};
+        services, [this](const consensus::Command& command) { proposed.push_back(command); }};
     ClientProxy desk{services_with(told),
                      [this](std::uint64_t number, const consensus::Command& command) {
                          return propose(number, command);

@@ -46,7 +46,7 @@ struct Leading : AmongOthers {
     using Paths = std::vector<std::string>;
     std::uint64_t index = 0;
     Paths ended;
-    Expiry expiry{context, known, [this](const consensus::Command& command) {
+    Expiry expiry{services, [this](const consensus::Command& command) {
                       ended.push_back(std::get<consensus::Expire>(command).path);
                   }};
 };
