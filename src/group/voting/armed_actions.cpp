@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "base/ids.h"
 #include "group/voting/poll_audit_log.h"
@@ -90,7 +89,11 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
             agreed_in_absence_.emplace(action.poll, action);
         return;
     }
-    if (was_settled(action.poll, terms)) return PollAuditLog(context_).settled_before(action);
+    if (was_settled(action.poll, terms)) {
+        return PollAuditLog(context_).action(
+            action.poll, "not arming the", action.topic,
+            " again: it had its outcome, or was about to run, before the restart");
+    }
     recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
         return miss(
@@ -135,7 +138,7 @@ void ArmedActions::record_done(const consensus::Action& action, Nanos lateness) 
 void ArmedActions::record_missed(const consensus::Action& action, const std::string& why,
                                  std::optional<Nanos> lateness) {
     recorder_.record_outcome(action, ActionFate::missed, lateness, why);
-    PollAuditLog(context_).missed(action, why);
+    PollAuditLog(context_).action(action.poll, "missed the", action.topic, ": " + why);
     ++context_.measurements.values().actions.missed;
 }
 
@@ -147,7 +150,7 @@ void ArmedActions::miss(const consensus::Action& action, const std::string& why,
 }
 
 void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at) {
-    PollAuditLog(context_).cancelled(poll, topic);
+    PollAuditLog(context_).action(poll, "disarmed the cancelled", topic);
     settled_.report(ActionCancelled{poll, topic.str(), at});
 }
 
@@ -220,24 +223,25 @@ void ArmedActions::cancel(PollId poll) {
     agreed_in_absence_.erase(poll);
     const auto armed = armed_.find(poll);
     if (armed == armed_.end() || !cancel_alarm(armed)) return;
-    const consensus::Action action = std::move(armed->second.action);
-    armed_.erase(armed);
+    const consensus::Action action = std::move(armed_.extract(armed).mapped().action);
     report_cancelled(action.poll, action.topic, action.terms.shown_at());
+}
+
+/// Reports the action as missed and forgets it, unless its alarm has already fired.
+void ArmedActions::disarm(Entry armed, const std::string& why) {
+    if (cancel_alarm(armed)) miss(armed_.extract(armed).mapped().action, why);
 }
 
 void ArmedActions::disarm_all(const std::string& why) {
     agreed_in_absence_.clear();
-    for (auto next = armed_.begin(); next != armed_.end();) {
-        const auto armed = next++;
-        if (!cancel_alarm(armed)) continue;
-        miss(armed->second.action, why);
-        armed_.erase(armed);
-    }
+    for (auto next = armed_.begin(); next != armed_.end();) disarm(next++, why);
 }
 
 void ArmedActions::suspend_all() {
     for (auto armed = armed_.begin(); armed != armed_.end(); ++armed) {
-        if (cancel_alarm(armed)) PollAuditLog(context_).suspended(armed->second.action);
+        if (!cancel_alarm(armed)) continue;
+        PollAuditLog(context_).action(armed->first, "the", armed->second.action.topic,
+                                      " stays pending until this member restarts");
     }
     next_check_ = base::never;
 }
@@ -266,8 +270,7 @@ void ArmedActions::find_imminent() {
     }
 }
 
-void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
-                           const consensus::StateMachine& machine, raft::Index applied) {
+void ArmedActions::persist(const consensus::StateMachine& machine, raft::Index applied) {
     if (context_.now() >= next_check_) find_imminent();
     context_.timers.arm(Timer::actions, next_check_);
     if (!settled_.needs_write()) return;
@@ -277,33 +280,27 @@ void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
         const auto armed = armed_.find(poll);
         if (armed == armed_.end() || armed->second.is_imminent) settled.push_back(poll);
     }
-    settled_.write(store, ++last_write, applied, std::move(settled));
+    settled_.write(applied, std::move(settled));
 }
 
 void ArmedActions::follow(const GroupClock& clock) {
     if (!clock.known().has_begun()) return;
-    std::vector<consensus::Action> known;
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
-        const consensus::Action& action = armed->second.action;
-        const consensus::ActionTerms& terms = action.terms;
+        const consensus::ActionTerms& terms = armed->second.action.terms;
         if (terms.clock != ActionClock::group) continue;
         if (clock.known().error_accumulated_since(terms.strayed) >= GroupClock::lost) {
-            if (!cancel_alarm(armed)) continue;
-            miss(action,
-                 "the group clock was reset after the action was agreed on, because the leader "
-                 "could not keep that clock continuous");
+            disarm(armed,
+                   "the group clock was reset after the action was agreed on, because the leader "
+                   "could not keep that clock continuous");
         } else if (armed->second.waits_for_time && !clocks_.waits_for_group_time(terms)) {
-            known.push_back(action);
-        } else {
-            continue;
+            arm(armed_.extract(armed).mapped().action);
         }
-        armed_.erase(armed);
     }
-    for (const consensus::Action& action : known) arm(action);
 }
 
-void ArmedActions::restored(const consensus::StateMachine& machine, const std::set<PollId>& known) {
+void ArmedActions::restored(const consensus::StateMachine& machine,
+                            const consensus::StateMachine* former) {
     if (clock_is_new_) {
         // A snapshot does not record which actions predate the reboot, so assume that all of them
         // do.
@@ -311,7 +308,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         for (const auto& [id, action] : machine.actions()) opened_before_start_.insert(id);
     }
     for (const auto& [id, action] : machine.actions()) {
-        if (!known.contains(id)) arm(action);
+        if (former == nullptr || !former->actions().contains(id)) arm(action);
     }
     std::erase_if(agreed_in_absence_,
                   [&](const auto& each) { return !machine.actions().contains(each.first); });
@@ -323,13 +320,12 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         if (result != nullptr && result->cancelled) {
             cancel(id);
         } else if (result == nullptr && !machine.actions().contains(id) &&
-                   clocks_.read_for(action.terms) < action.terms.at && cancel_alarm(armed)) {
+                   clocks_.read_for(action.terms) < action.terms.at) {
             // The action is not due yet, but the snapshot contains neither it nor its result, so it
             // may have been cancelled.
-            miss(
-                action,
+            disarm(
+                armed,
                 "this member fell too far behind the log to know whether the action was cancelled");
-            armed_.erase(armed);
         }
     }
 }

@@ -20,13 +20,10 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "consensus/state_machine.h"
-#include "group/core/context.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/recent_polls.h"
 #include "group/voting/settled_actions.h"
 #include "io/alarm.h"
-#include "io/mailbox.h"
 
 namespace quorate::group {
 
@@ -54,9 +51,6 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time. Reports the pending actions in which this member had no vote.
     void on_heartbeat();
-    void opened(const consensus::Poll& poll) {
-        if (poll.action) clocks_.wall().note_action(context_.now());
-    }
     void woke(const io::ActionWoke& woke);
     /// Records the outcome of each due action that the component has dispatched by now, or can no
     /// longer dispatch in time.
@@ -77,34 +71,32 @@ public:
     ///
     /// `acted` is the time of the last performed action. Until end_recovery(), may_have_run() uses
     /// that time to detect actions that may have run but are missing from `settled`.
-    void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
+    void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled,
+                        bool has_rebooted = false) {
+        clock_is_new_ = has_rebooted;
         acted_before_ = acted;
         recovered_at_ = context_.now();
         settled_before_ = std::move(settled);
     }
     void end_recovery() { acted_before_ = base::long_ago; }
-    /// Records that the host has rebooted since this member's previous run.
-    void note_reboot() { clock_is_new_ = true; }
     /// Records that `poll` may have been opened before the host's last reboot.
     void opened_before_start(PollId poll) { opened_before_start_.insert(poll); }
     /// Returns true if the action may have been scheduled on the CLOCK_MONOTONIC of an earlier
     /// boot.
     bool is_by_former_clock(const consensus::Action& action) const;
     /// Call after installing a snapshot or entering an incarnation. Arms the actions in `machine`,
-    /// except those in `known`, which this member has handled before. Disarms the actions that were
+    /// except those of the state `former`, which may be null. Disarms the actions that were
     /// cancelled. Reports an armed action as missed if it is not due yet and `machine` no longer
     /// shows whether it was cancelled.
-    void restored(const consensus::StateMachine& machine, const std::set<PollId>& known);
+    void restored(const consensus::StateMachine& machine, const consensus::StateMachine* former);
     /// Reports an agreed action that this member learns of only from a snapshot, and that is
     /// already past (ActionMissed) or cancelled (ActionCancelled). Does nothing if this member is
     /// not in the action's electorate.
     void report_missed(const consensus::PollClosed& closed, const Payload& topic);
 
     // ---- durable members (settled_actions.h) ----
-    /// Writes the list of settled actions to `store` if the list has changed, and increments the
-    /// write counter `last_write`. `machine` is the replicated state at log index `applied`.
-    void persist(io::LogStore& store, std::uint64_t& last_write,
-                 const consensus::StateMachine& machine, raft::Index applied);
+    /// Writes the list of settled actions if it has changed. `machine` is the state at `applied`.
+    void persist(const consensus::StateMachine& machine, raft::Index applied);
     /// Returns whether record_dispatches() or persist() has work.
     bool has_work() const { return !undispatched_.empty() || settled_.needs_write(); }
     void written(std::uint64_t number) { settled_.written(number); }
@@ -140,6 +132,7 @@ private:
     /// Cancels the action's alarm, if it is set. Returns false if the alarm has already fired, in
     /// which case woke() will report the action.
     bool cancel_alarm(const Entry& armed);
+    void disarm(Entry armed, const std::string& why);
     void report_cancelled(PollId poll, const Payload& topic, Nanos at);
     void set_imminent(Armed& armed, bool is_imminent);
     void find_imminent();

@@ -14,48 +14,41 @@ void OwnVotes::cast(const io::SendVote& vote, Nanos deadline) {
 }
 
 void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
-    if (!context_.life.is_joined()) {
-        context_.failed(vote.request, ErrorCode::no_quorum, not_in_the_group);
-        return;
-    }
+    const auto fail = [&](ErrorCode code, std::string why) {
+        context_.failed(vote.request, code, std::move(why));
+    };
+    if (!context_.life.is_joined()) return fail(ErrorCode::no_quorum, not_in_the_group);
     for (const auto* votes : {&votes_, &past_votes_}) {
         const auto known = votes->find(vote.poll);
         if (known != votes->end()) return answer_repeated(vote, known->second);
     }
-    const consensus::Poll* poll = machine_.find_poll(vote.poll);
-    const consensus::PollClosed* result = machine_.find_result(vote.poll);
-    const bool closed = result != nullptr;
     const PollAnswer answer = vote.yes ? PollAnswer::yes : PollAnswer::no;
-    if (closed && base::is_among(context_.self, result->voters)) late_(vote.poll, answer);
-    if (poll == nullptr && !closed && context_.now() < wait_until) {
-        early_votes_.push_back({vote, wait_until});
-        return;
+    if (const consensus::PollClosed* result = machine_.find_result(vote.poll)) {
+        if (base::is_among(context_.self, result->voters)) recorder_.voted_late(vote.poll, answer);
+        return fail(ErrorCode::too_late, "the poll is closed");
     }
+    const consensus::Poll* poll = machine_.find_poll(vote.poll);
+    const bool may_wait = context_.now() < wait_until;
+    if (poll == nullptr && may_wait) return early_votes_.push_back({vote, wait_until});
     if (poll == nullptr || !poll->electorate.contains(context_.self)) {
-        context_.failed(vote.request, closed ? ErrorCode::too_late : ErrorCode::unknown_poll,
-                        closed ? "the poll is closed"
-                               : "cannot vote: the poll is unknown, or this member is not an "
-                                 "eligible voter in it");
-        return;
+        return fail(
+            ErrorCode::unknown_poll,
+            "cannot vote: the poll is unknown, or this member is not an eligible voter in it");
     }
-    if (poll->electorate.at(context_.self).abstains)
-        return answer_repeated(vote, {.abstains = true});
-    if (poll->electorate.at(context_.self).gone) {
-        late_(vote.poll, answer);
-        context_.failed(vote.request, ErrorCode::too_late,
-                        "cannot vote: this member left or was evicted while the poll was open");
-        return;
+    const consensus::Poll::Ballot& ballot = poll->electorate.at(context_.self);
+    if (ballot.abstains) return answer_repeated(vote, {.abstains = true});
+    if (ballot.gone) {
+        recorder_.voted_late(vote.poll, answer);
+        return fail(ErrorCode::too_late,
+                    "cannot vote: this member left or was evicted while the poll was open");
     }
-    const bool knows_time = !poll->action || !clocks_.waits_for_measurement(*poll->action);
-    if (vote.yes && !knows_time && context_.now() < wait_until) {
-        early_votes_.push_back({vote, wait_until});
-        return;
-    }
-    if (vote.yes && poll->action && !clocks_.good_enough_for(*poll->action)) {
-        context_.failed(vote.request, ErrorCode::clock_unsynchronised,
-                        clocks_.explain_unsuitable_clock(*poll->action));
-        refuse_for_the_clock(*poll);
-        return;
+    if (vote.yes && poll->action) {
+        if (may_wait && clocks_.waits_for_measurement(*poll->action))
+            return early_votes_.push_back({vote, wait_until});
+        if (!clocks_.good_enough_for(*poll->action)) {
+            fail(ErrorCode::clock_unsynchronised, clocks_.explain_unsuitable_clock(*poll->action));
+            return refuse_for_the_clock(*poll);
+        }
     }
     votes_[vote.poll] = Vote{vote.yes, false, context_.now()};
     send_uncounted();
@@ -92,7 +85,8 @@ bool OwnVotes::try_to_abstain(const consensus::Poll& poll) {
             return each.command.poll == poll.id;
         });
     if (has_voted || poll.has_voters ||
-        !(poll.electorate.at(context_.self).abstains || ignores_votes_().value_or(false)))
+        !(poll.electorate.at(context_.self).abstains ||
+          (may_abstain_ && mailbox_.ignores_votes().value_or(false))))
         return false;
     votes_[poll.id] = {.again_at = context_.now(), .abstains = true};
     send_uncounted();
@@ -101,7 +95,7 @@ bool OwnVotes::try_to_abstain(const consensus::Poll& poll) {
 
 /// Abstains from the polls that opened before the component showed that it has no vote handler.
 void OwnVotes::abstain_after_first_dispatch() {
-    if (!awaits_first_dispatch_ || !ignores_votes_().has_value()) return;
+    if (!awaits_first_dispatch_ || (may_abstain_ && !mailbox_.ignores_votes().has_value())) return;
     awaits_first_dispatch_ = false;
     for (const auto& [id, poll] : machine_.open_polls()) {
         if (poll.waits_for(context_.self)) try_to_abstain(poll);
@@ -177,7 +171,7 @@ void OwnVotes::report_if_uncounted(PollId poll) {
     if (found == votes_.end() || found->second.counted || found->second.abstains) return;
     const PollAnswer no =
         found->second.unsynchronised ? PollAnswer::unsynchronised : PollAnswer::no;
-    late_(poll, found->second.yes ? PollAnswer::yes : no);
+    recorder_.voted_late(poll, found->second.yes ? PollAnswer::yes : no);
 }
 
 void OwnVotes::closed(const consensus::PollClosed& result, bool may_be_overruled) {

@@ -11,17 +11,11 @@
 #pragma once
 
 #include <functional>
-#include <optional>
-#include <set>
-#include <string>
 #include <vector>
 
 #include "base/recycling.h"
-#include "consensus/state_machine.h"
-#include "group/core/context.h"
 #include "group/voting/action_clocks.h"
-#include "io/mailbox.h"
-#include "quorate/polls.h"
+#include "group/voting/recent_polls.h"
 
 namespace quorate::group {
 
@@ -31,17 +25,13 @@ public:
     using Send = std::function<bool(const consensus::CastVote&)>;
 
     OwnVotes(Context& context, const ActionClocks& clocks, const consensus::StateMachine& machine,
-             Send send)
-        : context_(context), clocks_(clocks), machine_(machine), send_(std::move(send)) {}
-
-    /// Sets the callback for each vote of this member that comes too late to be counted.
-    void on_late_vote(std::function<void(PollId, PollAnswer)> late) { late_ = std::move(late); }
-
-    /// Sets the function that implements io::Mailbox::ignores_votes(). Call it only on an observer,
-    /// which then abstains while that returns true.
-    void allow_abstention(std::function<std::optional<bool>()> ignores_votes) {
-        ignores_votes_ = std::move(ignores_votes);
-    }
+             RecentPolls& recorder, io::Mailbox& mailbox, Send send)
+        : context_(context),
+          clocks_(clocks),
+          machine_(machine),
+          recorder_(recorder),
+          mailbox_(mailbox),
+          send_(std::move(send)) {}
 
     // ---- interaction with the component ----
     /// Casts the component's vote and completes its request. The vote may have to wait:
@@ -122,9 +112,10 @@ private:
     Context& context_;
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
+    RecentPolls& recorder_;
+    io::Mailbox& mailbox_;
     const Send send_;
-    std::function<void(PollId, PollAnswer)> late_ = [](PollId, PollAnswer) {};
-    std::function<std::optional<bool>()> ignores_votes_ = [] { return false; };
+    const bool may_abstain_ = context_.options.member.role == Role::observer;
     bool awaits_first_dispatch_ = true;
     base::RecyclingMap<PollId, Vote> votes_;
     base::RecyclingMap<PollId, Vote> past_votes_;  ///< This member's votes in closed polls.

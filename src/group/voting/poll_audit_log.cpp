@@ -98,31 +98,16 @@ void PollAuditLog::closed(const VoteResult& result) const {
     write(result.poll, text);
 }
 
-void PollAuditLog::performed(const consensus::Action& action, Nanos lateness) const {
-    if (!is_on()) return;
-    write(action.poll, "performed the action " + escaped_topic(action.topic.view()) + ", " +
-                           base::in_milliseconds(lateness) + " ms late");
+void PollAuditLog::performed(const consensus::Action& done, Nanos lateness) const {
+    if (is_on())
+        action(done.poll, "performed the", done.topic,
+               ", " + base::in_milliseconds(lateness) + " ms late");
 }
 
-void PollAuditLog::missed(const consensus::Action& action, const std::string& why) const {
-    if (!is_on()) return;
-    write(action.poll, "missed the action " + escaped_topic(action.topic.view()) + ": " + why);
-}
-
-void PollAuditLog::cancelled(PollId poll, const Payload& topic) const {
-    if (is_on()) write(poll, "disarmed the cancelled action " + escaped_topic(topic.view()));
-}
-
-void PollAuditLog::settled_before(const consensus::Action& action) const {
-    if (!is_on()) return;
-    write(action.poll, "not arming the action " + escaped_topic(action.topic.view()) +
-                           " again: it had its outcome, or was about to run, before the restart");
-}
-
-void PollAuditLog::suspended(const consensus::Action& action) const {
-    if (!is_on()) return;
-    write(action.poll, "the action " + escaped_topic(action.topic.view()) +
-                           " stays pending until this member restarts");
+void PollAuditLog::action(PollId poll, std::string_view verb, const Payload& topic,
+                          std::string_view rest) const {
+    if (is_on())
+        write(poll, std::string(verb) + " action " + escaped_topic(topic.view()).append(rest));
 }
 
 }  // namespace quorate::group

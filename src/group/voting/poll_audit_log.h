@@ -33,11 +33,10 @@ public:
     void voted_late(PollId poll, PollAnswer answer) const;
     void closed(const VoteResult& result) const;
 
-    void performed(const consensus::Action& action, Nanos lateness) const;
-    void missed(const consensus::Action& action, const std::string& why) const;
-    void cancelled(PollId poll, const Payload& topic) const;
-    void settled_before(const consensus::Action& action) const;
-    void suspended(const consensus::Action& action) const;
+    void performed(const consensus::Action& done, Nanos lateness) const;
+    /// Logs another step of the action on `topic`, as "`verb` action TOPIC`rest`".
+    void action(PollId poll, std::string_view verb, const Payload& topic,
+                std::string_view rest = {}) const;
 
 private:
     bool is_on() const { return context_.logs(LogModule::group, LogLevel::info); }

@@ -4,13 +4,22 @@
 #include <utility>
 
 #include "base/check.h"
-#include "group/voting/abstention.h"
 #include "group/voting/poll_start.h"
 
 namespace quorate::group {
 
+bool may_abstain_with_yes(const consensus::StateMachine& machine, PollId id) {
+    const consensus::Poll* const poll = machine.find_poll(id);
+    if (poll == nullptr || poll->kind != Voting::consensus || poll->has_voters) return false;
+    const auto full_members =
+        std::ranges::count_if(machine.roster(), [poll](const consensus::MemberRecord& each) {
+            return each.role != Role::observer && poll->electorate.contains(each.id);
+        });
+    return std::cmp_greater_equal(full_members, poll->min_yes);
+}
+
 PollManager::PollManager(Context& context, const ActionClocks& clocks,
-                         const consensus::StateMachine& machine, Append append)
+                         const consensus::StateMachine& machine, Propose append)
     : context_(context), clocks_(clocks), machine_(machine), append_(std::move(append)) {
     restored();
 }

@@ -10,22 +10,21 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 
 #include "base/recycling.h"
-#include "consensus/state_machine.h"
-#include "group/core/context.h"
+#include "group/core/group_state.h"
 #include "group/voting/action_clocks.h"
 
 namespace quorate::group {
 
+/// Returns whether the poll `id` is open, and has the same outcome if any observers that abstain
+/// vote yes instead (docs/internals/polls.md, Abstentions).
+bool may_abstain_with_yes(const consensus::StateMachine& machine, PollId id);
+
 class PollManager {
 public:
-    /// Appends a command to the log. The append may be rejected, or the entry may be lost later.
-    using Append = std::function<void(const consensus::Command&)>;
-
     PollManager(Context& context, const ActionClocks& clocks,
-                const consensus::StateMachine& machine, Append append);
+                const consensus::StateMachine& machine, Propose append);
 
     // ---- while this member leads ----
     /// Call when this member becomes the leader. `polls_to_open` is the number of OpenPoll entries
@@ -87,7 +86,7 @@ private:
     Context& context_;
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
-    const Append append_;
+    const Propose append_;
     base::RecyclingMap<PollId, Deadline> deadlines_;  ///< one for each open poll
     Nanos slept_{};           ///< The time in suspend for which the deadlines have been corrected.
     bool is_current_ = true;  ///< The last argument of on_turn(); false on a follower.

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "group/core/context.h"
-#include "io/log_store.h"
 
 namespace quorate::group {
 
@@ -52,9 +51,9 @@ public:
         held_.push_back({unwritten, std::move(outcome)});
         changed();
     }
-    void write(io::LogStore& store, std::uint64_t number, raft::Index applied,
-               std::vector<PollId> settled) {
-        store.write(number, {.applied = applied, .settled_actions = std::move(settled)});
+    void write(raft::Index applied, std::vector<PollId> settled) {
+        const std::uint64_t number = ++context_.last_write;
+        context_.store->write(number, {.applied = applied, .settled_actions = std::move(settled)});
         for (Held& each : held_) each.write = std::min(each.write, number);
         needs_write_ = false;
     }

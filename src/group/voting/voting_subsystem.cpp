@@ -2,7 +2,6 @@
 
 #include "group/log/log_subsystem.h"
 #include "group/machines/machine_subsystem.h"
-#include "group/voting/abstention.h"
 #include "group/voting/poll_audit_log.h"
 
 namespace quorate::group {
@@ -71,9 +70,8 @@ void VotingSubsystem::handle(const io::CallOffAction& command, const Intake& int
 }
 
 void VotingSubsystem::handle(const io::ActionWoke& command) {
-    if (group_.raft && command.found == io::ActionWoke::Found::in_time) {
+    if (group_.raft && command.found == io::ActionWoke::Found::in_time)
         log_.note_act(command.actual, command.poll);
-    }
     armed_actions_.woke(command);
 }
 
@@ -89,10 +87,8 @@ void VotingSubsystem::handle(const consensus::PollOpened& effect) {
     }
     const consensus::Poll* poll = group_.machine->find_poll(effect.poll);
     if (poll == nullptr) return;
-    if (log_.driver().is_before_start()) {
-        armed_actions_.opened_before_start(poll->id);
-    }
-    armed_actions_.opened(*poll);
+    if (log_.driver().is_before_start()) armed_actions_.opened_before_start(poll->id);
+    if (poll->action) action_clocks_.wall().note_action(now());
     const bool is_own_entry = group_.leads() && log_.driver().applied_term() == group_.term();
     polls_->opened(*poll, !is_own_entry && log_.lag().is_lagging());
     poll_recorder_.opened(*poll);
@@ -157,18 +153,14 @@ void VotingSubsystem::persist_if_missed(const consensus::Action& action) {
 
 // ---- this member's votes ----
 
-/// Returns whether the leader is known to run release 0.5.0, which ignores an abstention. Queries a
-/// leader whose release is unknown.
-bool VotingSubsystem::leader_ignores_abstentions() {
-    if (group_.machine->level() >= consensus::level_of_voters) return false;
-    const std::uint16_t level = peers_.level_of(group_.leader());
-    if (level == 0) peers_.request_reply(sender_.endpoint_of(group_.leader()), context_.now());
-    return level != 0 && level < consensus::level_of_voters;
-}
-
 bool VotingSubsystem::send_vote(const consensus::CastVote& vote) {
     if (!group_.leader()) return false;
-    if (!vote.abstains || !leader_ignores_abstentions()) {
+    // Release 0.5.0 ignores an abstention. Query a leader whose release is unknown.
+    const bool needs_level = vote.abstains && group_.machine->level() < consensus::level_of_voters;
+    const std::uint16_t level =
+        needs_level ? peers_.level_of(group_.leader()) : consensus::level_of_voters;
+    if (level == 0) peers_.request_reply(sender_.endpoint_of(group_.leader()), now());
+    if (level == 0 || level >= consensus::level_of_voters) {
         log_.proposer().propose(vote);
     } else if (may_abstain_with_yes(*group_.machine, vote.poll)) {
         log_.proposer().propose(consensus::CastVote{vote.poll, vote.voter, true});
@@ -188,8 +180,7 @@ void VotingSubsystem::resume_polls(const consensus::StateMachine* former) {
 // ---- steps ----
 
 void VotingSubsystem::begin_recovery(io::LogStore::Stored& stored) {
-    armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions));
-    if (stored.rebooted) armed_actions_.note_reboot();
+    armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions), stored.rebooted);
 }
 
 void VotingSubsystem::end_recovery() {
@@ -199,15 +190,11 @@ void VotingSubsystem::end_recovery() {
 
 void VotingSubsystem::incarnation_began() {
     group_clock_.enter(group_.incarnation(), context_.time);
-    own_votes_.emplace(context_, action_clocks_, *group_.machine,
-                       [this](const consensus::CastVote& vote) { return send_vote(vote); });
-    own_votes_->on_late_vote(
-        [this](PollId poll, PollAnswer answer) { poll_recorder_.voted_late(poll, answer); });
-    if (context_.options.member.role == Role::observer)
-        own_votes_->allow_abstention([this] { return mailbox_.ignores_votes(); });
+    own_votes_.emplace(context_, action_clocks_, *group_.machine, poll_recorder_, mailbox_,
+                       std::bind_front(&VotingSubsystem::send_vote, this));
     polls_.emplace(context_, action_clocks_, *group_.machine, log_.appends());
     polls_->end_to_lead();
-    armed_actions_.restored(*group_.machine, {});
+    armed_actions_.restored(*group_.machine, nullptr);
 }
 
 void VotingSubsystem::report_skipped(const consensus::StateMachine& restored) {
@@ -239,10 +226,8 @@ void VotingSubsystem::report_skipped(const consensus::StateMachine& restored) {
 }
 
 void VotingSubsystem::snapshot_installed(const consensus::StateMachine& former) {
-    std::set<PollId> known_actions;
-    for (const auto& [id, action] : former.actions()) known_actions.insert(id);
     polls_->restored();
-    armed_actions_.restored(*group_.machine, known_actions);
+    armed_actions_.restored(*group_.machine, &former);
     own_votes_->restored();
 }
 
@@ -287,8 +272,7 @@ void VotingSubsystem::run() {
 
 void VotingSubsystem::conclude() {
     if (context_.store == nullptr || !group_.raft) return;
-    armed_actions_.persist(*context_.store, context_.last_write, *group_.machine,
-                           log_.driver().applied_index());
+    armed_actions_.persist(*group_.machine, log_.driver().applied_index());
 }
 
 }  // namespace quorate::group

@@ -76,7 +76,6 @@ private:
                    std::optional<consensus::ActionTerms> action = {},
                    std::optional<consensus::ProposalTerms> proposal = {});
     bool send_vote(const consensus::CastVote& vote);
-    bool leader_ignores_abstentions();
     void persist_if_missed(const consensus::Action& action);
 
     LogSubsystem& log_;

@@ -17,10 +17,13 @@ struct Elector : OneMember {
 
     bool somebody_leads = true;
     std::vector<consensus::CastVote> sent;
-    OwnVotes own_votes{context, clocks, group.machine, [this](const consensus::CastVote& vote) {
-                           if (somebody_leads) sent.push_back(vote);
-                           return somebody_leads;
-                       }};
+    GroupState known;
+    RecentPolls recorder{context, known};
+    OwnVotes own_votes{
+        context, clocks, group.machine, recorder, mailbox, [this](const consensus::CastVote& vote) {
+            if (somebody_leads) sent.push_back(vote);
+            return somebody_leads;
+        }};
 };
 
 ErrorCode code_of(const std::vector<RequestDone>& answers) {
