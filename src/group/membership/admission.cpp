@@ -234,14 +234,10 @@ void Admission::update_record(const MemberRecord& member) {
             (join && join->member.id == member.id) || (leave && leave->member == member.id);
     });
     if (under_way) return;
-    propose_(consensus::Join{{member.id,
-                              member.name,
-                              endpoint,
-                              member.role,
-                              {},
-                              member.run,
-                              member.level,
-                              member.token}});
+    MemberRecord moved = member;
+    moved.endpoint = endpoint;
+    moved.properties.clear();
+    propose_(consensus::Join{std::move(moved)});
 }
 
 /// Returns the other voter of a pair if it is giving up its vote, and this leader is not stopping.

@@ -16,12 +16,8 @@ Nanos plausible(Nanos duration) {
 
 }  // namespace
 
-AgeTracker::AgeTracker(const Services& services, io::LogStore* store)
-    : Services(services),
-      store_(store),
-      founded_at_(context_.now()),
-      entered_at_(context_.now()),
-      store_at_(context_.now() + shortest_store_interval) {
+AgeTracker::AgeTracker(const Services& services)
+    : Services(services), store_at_(now() + shortest_store_interval) {
     // A founding carries over the state of its proposer, which is the first in its roster.
     const std::vector<MemberRecord>& founders = group_.machine->founding().roster;
     const MemberId proposer = founders.empty() ? MemberId{} : founders.front().id;
@@ -79,8 +75,8 @@ void AgeTracker::store_age() {
     const Nanos now = context_.now();
     store_at_ =
         now + std::clamp((now - entered_at_) / 4, shortest_store_interval, longest_store_interval);
-    if (store_ != nullptr)
-        store_->store_age({group_.incarnation(), age(), now, context_.clock.realtime()});
+    if (context_.store != nullptr)
+        context_.store->store_age({group_.incarnation(), age(), now, context_.clock.realtime()});
 }
 
 Nanos AgeTracker::age() const {

@@ -17,14 +17,12 @@
 #include <optional>
 
 #include "group/core/services.h"
-#include "io/log_store.h"
 
 namespace quorate::group {
 
 class AgeTracker : Services {
 public:
-    /// `store` is null for a volatile member.
-    AgeTracker(const Services& services, io::LogStore* store);
+    explicit AgeTracker(const Services& services);
 
     /// Continues from the age in the data directory. Call it if the incarnation was read from
     /// there.
@@ -44,12 +42,11 @@ private:
     Nanos longest_failover() const;
     bool is_led() const { return led_at_ + longest_failover() >= context_.now(); }
 
-    io::LogStore* store_;
-    Nanos founded_at_;
+    Nanos founded_at_ = now();
     /// The start and the end (so far) of the latest period in which the incarnation was led.
     Nanos led_since_{};
     Nanos led_at_ = base::long_ago;
-    Nanos entered_at_;
+    const Nanos entered_at_ = now();
     Nanos store_at_;
     std::optional<wire::LogEnd> origin_;
 };

@@ -14,10 +14,7 @@ void FailureDetector::suspect(MemberId id) {
         if (last_heard_at(id) > known->second.since) known->second.since = context_.now();
         return;
     }
-    Suspicion suspicion;
-    suspicion.since = suspicion.probe_at = context_.now();
-    suspicion.pause = std::chrono::milliseconds(1);
-    suspects_[id] = suspicion;
+    suspects_[id] = {.since = now(), .probe_at = now(), .pause = std::chrono::milliseconds(1)};
     context_.status_changed();
     on_turn();
 }

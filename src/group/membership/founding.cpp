@@ -50,7 +50,7 @@ bool Founding::may_have_kept_lease() const {
 }
 
 bool Founding::waits_for_better_claim() const {
-    return std::any_of(peers_.all().begin(), peers_.all().end(), [&](const auto& each) {
+    return std::ranges::any_of(peers_.all(), [&](const auto& each) {
         return has_better_claim(context_, group_, each.first, each.second) &&
                may_found(context_, peers_, each.second);
     });
@@ -80,11 +80,14 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
     }
 }
 
-std::shared_ptr<const std::vector<io::DataHolder>> Founding::take_changed_data_holders() {
-    if (!std::exchange(holders_changed_, false)) return nullptr;
+void Founding::store_data_holders() {
+    if (context_.store == nullptr || context_.last_written < holders_write_ ||
+        !std::exchange(holders_changed_, false))
+        return;
     auto holders = std::make_shared<std::vector<io::DataHolder>>();
     for (const auto& [endpoint, holder] : data_holders_) holders->push_back(holder.peer);
-    return holders;
+    holders_write_ = ++context_.last_write;
+    context_.store->write(holders_write_, {.data_holders = std::move(holders)});
 }
 
 bool Founding::is_running(const DataHolder& holder) const {
@@ -166,7 +169,7 @@ void Founding::begin_if_possible() {
     }
     const bool all = present >= spec.size;
     // Count the peers that should propose before this member: the full members with smaller ids.
-    const auto smaller = std::count_if(visible.begin(), visible.end(), [&](const MemberId& id) {
+    const auto smaller = std::ranges::count_if(visible, [&](const MemberId& id) {
         // A member that carries over the most recent registry proposes first, whatever its id.
         if (group_.inheritance) return false;
         return id < context_.self && peers_.find(id)->intro.role != Role::witness;
@@ -280,10 +283,7 @@ void Founding::on_turn() {
     if (context_.options.spec != accepted_spec_)
         return abandon("the group's size or timing changed");
     const Nanos age = context_.time.elapsed - own_->sent;
-    if (age >= age_limit()) {
-        abandon("too few members accepted it in time");
-        return;
-    }
+    if (age >= age_limit()) return abandon("too few members accepted it in time");
     const Nanos timeout = context_.timing().election_min / 2;
     const bool by_all = own_->accepted.size() >= context_.options.spec.size;
     const bool all_answered = own_->answered.size() >= own_->asked.size();
@@ -359,6 +359,7 @@ std::vector<MemberRecord> Founding::choose_roster(bool by_all) {
 }
 
 void Founding::abandon(const std::string& why) {
+    if (!own_) return;
     context_.log_info("abandoned the proposal to found the group: " + why, LogModule::discovery);
     own_.reset();
     retry_at_ = context_.now() + random_backoff();
@@ -372,9 +373,7 @@ void Founding::reset() {
 
 void Founding::founded(const wire::FoundingDone& done) {
     const consensus::Founding& founding = done.founding;
-    const bool named =
-        std::any_of(founding.roster.begin(), founding.roster.end(),
-                    [&](const MemberRecord& member) { return member.id == context_.self; });
+    const bool named = std::ranges::count(founding.roster, context_.self, &MemberRecord::id) > 0;
     // Enter the new incarnation only if this member accepted its founding under the current member
     // id, and has entered no other incarnation since.
     //

@@ -18,9 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "group/core/services.h"
 #include "group/membership/state_fetch.h"
-#include "io/log_store.h"
 
 namespace quorate::group {
 
@@ -39,7 +37,7 @@ public:
     /// this member is bound by a promise or its startup wait, or fetches a donor's state.
     bool found_alone();
     bool is_under_way() const { return own_.has_value(); }
-    void abandon(const std::string& why);
+    void abandon(const std::string& why);  ///< Does nothing unless is_under_way().
     /// Restarts the delay before this member proposes a founding. The new delay begins when this
     /// member next sees a majority.
     void restart_wait() { majority_seen_at_ = base::never; }
@@ -62,8 +60,9 @@ public:
         older_group_ = std::move(problem);
         older_group_until_ = context_.now() + context_.timing().peer_timeout;
     }
-    /// Returns the peers that store data if they have changed since the last call, otherwise null.
-    std::shared_ptr<const std::vector<io::DataHolder>> take_changed_data_holders();
+    /// Stores which peers hold the group's data, because this blank member could otherwise found an
+    /// empty group after a restart. At most one such write is pending, however many peers reply.
+    void store_data_holders();
     /// Continues with the data holders that this member knew before it restarted.
     void remember_data_holders(const std::vector<io::DataHolder>& stored);
 
@@ -124,7 +123,8 @@ private:
     /// data.
     std::map<std::string, DataHolder> data_holders_;
     bool holders_changed_ = false;
-    std::string older_group_;  ///< The join_problem until `older_group_until_`.
+    std::uint64_t holders_write_ = 0;  ///< The last write of store_data_holders().
+    std::string older_group_;          ///< The join_problem until `older_group_until_`.
     Nanos older_group_until_ = base::long_ago;
     Nanos majority_seen_at_ = base::never;
     Nanos majority_last_seen_at_ = base::long_ago;

@@ -95,13 +95,14 @@ void Leaving::follow_hand_over() {
     context_.log_info("waiting " + waiting_for_);
 }
 
-std::optional<Error> Leaving::find_abandoned_hand_over() const {
-    if (!successor_) return std::nullopt;
-    return Error{ErrorCode::timeout,
-                 "abandoned the hand-over to " + successor_->name +
-                     (context_.now() >= limit_ ? ", because leave_timeout has passed"
-                                               : ", which has failed or made no progress") +
-                     ": the group may have no quorum until this member is started again"};
+void Leaving::complete_request() {
+    if (!successor_) return context_.done(request_);
+    const std::string message = "abandoned the hand-over to " + successor_->name +
+                                (now() >= limit_ ? ", because leave_timeout has passed"
+                                                 : ", which has failed or made no progress") +
+                                ": the group may have no quorum until this member is started again";
+    context_.log_warning(message);
+    context_.failed(request_, ErrorCode::timeout, message);
 }
 
 /// Takes the steps of a leader that is out of the roster, or stops without leaving it.
@@ -110,7 +111,8 @@ Leaving::Step Leaving::pass_leadership() {
     const bool vacates_seat = !context_.life.stays_member() && !is_futile();
     if (announce_commit()) return Step::announce_commit;
     if (vacates_seat && group_.raft->change_in_progress()) return Step::finish_seat_change;
-    return transfer_leadership() ? Step::transfer_leadership : Step::done;
+    context_.wake_at(transfer_deadline_);
+    return now() < transfer_deadline_ ? Step::transfer_leadership : Step::done;
 }
 
 /// Returns whether the steps that need a quorum must be skipped.
@@ -192,11 +194,6 @@ bool Leaving::announce_commit() {
     const bool began = group_.raft->transfer_leadership(context_.time).ok();
     transfer_deadline_ = context_.now() + (began ? context_.timing().election_max : Nanos{0});
     return false;
-}
-
-bool Leaving::transfer_leadership() {
-    context_.wake_at(transfer_deadline_);
-    return context_.now() < transfer_deadline_;
 }
 
 }  // namespace quorate::group

@@ -5,7 +5,6 @@
 //   if (leaving.advance() == Leaving::Step::done) …   // every loop iteration
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -49,11 +48,9 @@ public:
     /// Describes a hand-over that has taken noticeably long (GroupStatus::waiting_for), or is
     /// empty.
     const std::string& waiting_for() const { return waiting_for_; }
-    /// Returns an error if the stop ends in the middle of a hand-over.
-    std::optional<Error> find_abandoned_hand_over() const;
+    /// Completes the request to leave, with an error if the stop ends in the middle of a hand-over.
+    void complete_request();
     MessageDrain& drain() { return drain_; }
-    /// Returns the request to complete once this member has left, or 0 if it is not leaving.
-    RequestId request() const { return request_; }
     Nanos deadline() const { return deadline_; }
 
     void check_invariants() const;  ///< Defined in tests/invariants.
@@ -65,7 +62,6 @@ private:
     bool commit_leave();
     bool seat_successor();
     bool announce_commit();
-    bool transfer_leadership();
 
     Step pass_leadership();
     raft::HandOver hand_over_state() const;

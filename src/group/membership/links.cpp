@@ -56,7 +56,7 @@ bool Links::measures(MemberId id) const {
     return id != context_.self && monitors(id) && !peers_.is_dead(id);
 }
 
-void Links::on_heartbeat() {
+void Links::on_heartbeat(const std::map<std::string, Nanos>& clients) {
     if (context_.may_repeat(measure_at_, path_check_interval)) {
         hubs_ = hubs_of(group_.roster());
         for (const MemberRecord& member : group_.roster()) {
@@ -77,7 +77,7 @@ void Links::on_heartbeat() {
         if (talks_to(target.owner)) in_use_.push_back(endpoint);
     }
     if (const std::string* asked = joining_.asked_endpoint()) in_use_.push_back(*asked);
-    for (const auto& [endpoint, until] : clients_()) in_use_.push_back(endpoint);
+    for (const auto& [endpoint, until] : clients) in_use_.push_back(endpoint);
     std::sort(in_use_.begin(), in_use_.end());
     transport_.close_others([this](const std::string& endpoint) {
         return std::binary_search(in_use_.begin(), in_use_.end(), endpoint);

@@ -2,7 +2,6 @@
 // endpoint forever. In a large group, most pairs of members need no link.
 #pragma once
 
-#include <array>
 #include <map>
 #include <string_view>
 #include <vector>
@@ -15,20 +14,13 @@ namespace quorate::group {
 
 class Links : Services {
 public:
-    /// Returns the endpoints of recent external clients.
-    using Clients = std::function<const std::map<std::string, Nanos>&()>;
-
     Links(const Services& services, const HelloScheduler& hellos, const Messages& messages,
-          const Joining& joining, Clients clients)
-        : Services(services),
-          hellos_(hellos),
-          messages_(messages),
-          joining_(joining),
-          clients_(std::move(clients)) {}
+          const Joining& joining)
+        : Services(services), hellos_(hellos), messages_(messages), joining_(joining) {}
 
     /// Periodically calls Transport::monitor() for the peers that measures() selects. Closes unused
-    /// links once per peer_timeout.
-    void on_heartbeat();
+    /// links once per peer_timeout. `clients` has the endpoints of recent external clients.
+    void on_heartbeat(const std::map<std::string, Nanos>& clients);
     /// Returns whether this member should probe `id` when its connection closes.
     bool monitors(MemberId id) const;
     /// Returns whether the transport should monitor the network paths to the roster member `id`.
@@ -52,7 +44,6 @@ private:
     const HelloScheduler& hellos_;
     const Messages& messages_;
     const Joining& joining_;
-    const Clients clients_;
     Nanos tidied_at_{};
     /// The hubs: the full members (no witnesses or observers) with the smallest ids, in ascending
     /// order. The leader may be a hub. In a large Raft configuration, the hubs campaign first when

@@ -8,9 +8,9 @@
 namespace quorate::group {
 
 /// Abandons the incarnation. This member takes a new id, but stays bound by the leases that it has
-/// granted: it supports no leader of another incarnation until they have expired.
-void MembershipSubsystem::give_up(const std::string& why,
-                                  const std::optional<Successor>& successor) {
+/// granted: it supports no leader of another incarnation until they have expired. `successor`
+/// describes the incarnation that it is about to join, if any.
+void MembershipSubsystem::give_up(const std::string& why, const wire::Standing* successor) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     const bool carries_state = group_.inheritance.has_value();
     const bool survives = carries_state || (!context_.options.spec.durable &&
@@ -25,9 +25,10 @@ void MembershipSubsystem::give_up(const std::string& why,
         discards_state || (carries_state && !other_voters_left_cleanly(context_, group_, peers_));
     may_lose_writes ? context_.log_warning(line) : context_.log_info(line);
     bool was_carried_over = false;
-    if (successor && survives && !carries_state && context_.options.member.role != Role::witness &&
-        holds_state(group_)) {
-        was_carried_over = !report_if_lost(context_, group_, successor->origin);
+    if (successor != nullptr && survives && !carries_state &&
+        context_.options.member.role != Role::witness && holds_state(group_)) {
+        was_carried_over = !report_if_lost(context_, group_,
+                                           successor->seniority.value_or(wire::Seniority{}).origin);
         const auto as_of = carry_over_claim(context_, group_, peers_, watch_);
         if (was_carried_over && as_of)
             superseded_ = {carried_part_of(*group_.machine, *as_of), successor->incarnation};
@@ -130,7 +131,6 @@ void MembershipSubsystem::incarnation_ends(LifeEvent ending) {
     rivals_.reset();
     ages_.reset();
     admission_.reset();
-    leadership_transfer_.reset();
 }
 
 // ---- rivals ----
@@ -140,7 +140,8 @@ void MembershipSubsystem::yield_to_other_continuation(const wire::Header& from, 
     const std::string why = "both members of the pair have run alone, and " + peer.intro.name +
                             " at " + peer.address.endpoint + " prevails";
     if (context_.store == nullptr) {
-        return give_up(why, Successor{});  // The other side shares this one's origin, but no more.
+        const wire::Standing other_history;  // It shares this incarnation's origin, but no more.
+        return give_up(why, &other_history);
     }
     const std::string reason =
         why +
@@ -188,8 +189,7 @@ void MembershipSubsystem::meet_rival(const wire::Header& from, const wire::Hello
         if (defeat->is_final) store_refusal({reason});
         return refuse(reason, from.sender);
     }
-    give_up(defeat->why, Successor{reply.standing.incarnation,
-                                   reply.standing.seniority.value_or(wire::Seniority{}).origin});
+    give_up(defeat->why, &reply.standing);
     // If the other incarnation has this member's former or configured group size, revert to it
     // first, because the leader refuses a JoinRequest with a different size.
     sizes_.consider_former(from.sender, reply);
@@ -199,13 +199,10 @@ void MembershipSubsystem::meet_rival(const wire::Header& from, const wire::Hello
 // ---- the stop ----
 
 void MembershipSubsystem::handle(const io::LeaveGroup& command) {
-    if (context_.life.is_leaving()) {
-        context_.done(command.request);
-        return;
-    }
+    if (context_.life.is_leaving()) return context_.done(command.request);
     lease_.on_planned_stop("the component was stopped");
     leaving_.begin(command.request, command.stays_member && context_.store != nullptr);
-    if (founding_.is_under_way()) founding_.abandon("this member is leaving the group");
+    founding_.abandon("this member is leaving the group");
     joining_.stop();
     transitions_.begin_to_leave();
 }
@@ -227,16 +224,6 @@ void MembershipSubsystem::member_ends() {
     send_farewell();
     watch_.report_leader_lost();
     context_.set_join_problem({});
-}
-
-void MembershipSubsystem::complete_stop() {
-    group_.members_met.clear();
-    if (const auto abandoned = leaving_.find_abandoned_hand_over()) {
-        context_.log_warning(abandoned->message);
-        context_.failed(leaving_.request(), *abandoned);
-    } else if (context_.life.is_leaving()) {
-        context_.done(leaving_.request());
-    }
 }
 
 wire::Farewell MembershipSubsystem::farewell_to(MemberId id, bool clean) const {

@@ -25,28 +25,31 @@ std::optional<wire::Frame> MembershipSubsystem::screen(const io::FrameArrived& a
 }
 
 bool MembershipSubsystem::admits(const io::FrameArrived& arrived, const wire::Frame& frame) {
+    const bool is_query = std::holds_alternative<wire::Inspect>(frame.body);
     if (std::holds_alternative<wire::Beacon>(frame.body)) {
         ++context_.drops.garbage;
-        return false;
-    }
-    if (arrived.read_only) return admits_reader(arrived, frame);
-    if (arrived.client_only && !std::holds_alternative<wire::Inspect>(frame.body)) {
+    } else if (arrived.read_only && !arrived.same_deployment) {
+        ++context_.drops.other_deployment;
+    } else if (arrived.read_only) {
+        // The header may name any member, so the frame must not reach the code that tracks peers.
+        if (is_query) return gate_.lets_in(frame.header, frame.body);
+        access_.refuse_reader(arrived, frame);
+    } else if (arrived.client_only && !is_query) {
         access_.refuse_root(frame);
-        return false;
-    }
-    if (!arrived.same_deployment) {
+    } else if (!arrived.same_deployment) {
         access_.met_other_deployment(arrived, frame);
-        return false;
-    }
-    if (const auto* refusal = std::get_if<wire::OtherDeployment>(&frame.body)) {
+    } else if (const auto* refusal = std::get_if<wire::OtherDeployment>(&frame.body)) {
         access_.take_refusal(*refusal);
-        return false;
+    } else if (frame.header.sender == context_.self) {
+        take_frame_with_own_id(arrived, frame);
+    } else {
+        return admits_peer(arrived, frame);
     }
+    return false;
+}
+
+bool MembershipSubsystem::admits_peer(const io::FrameArrived& arrived, const wire::Frame& frame) {
     const wire::Header& header = frame.header;
-    if (header.sender == context_.self) {
-        restarts_.take_frame_with_own_id(arrived, frame, ages_ ? ages_->led_for() : Nanos{});
-        return false;
-    }
     // Drop the frame if it was authenticated with a key other than the one known for its sender.
     if (!access_.may_speak_for(arrived, frame)) return false;
     if (!discovery_.applications().accepts(frame)) {
@@ -57,7 +60,7 @@ bool MembershipSubsystem::admits(const io::FrameArrived& arrived, const wire::Fr
         take_older_frame(arrived, frame);
         return false;
     }
-    if (!restarts_.is_of_accepted_start(arrived, frame)) return false;
+    if (!is_of_accepted_start(arrived, frame)) return false;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
     // A reply can revive its sender, so record it before `gate_` drops the frames of dead peers.
@@ -78,21 +81,8 @@ bool MembershipSubsystem::admits(const io::FrameArrived& arrived, const wire::Fr
     // If the header implies that this member runs from an outdated copy of its data directory,
     // verify that with a Hello. Otherwise an outdated leader might never learn why its followers
     // ignore it.
-    if (restarts_.is_outdated_copy(header)) verify(header.sender);
+    if (is_outdated_copy(header)) verify(header.sender);
     return true;
-}
-
-/// Screens a frame with a read-only key. Its header may name any member, so it must not reach the
-/// code that tracks peers.
-bool MembershipSubsystem::admits_reader(const io::FrameArrived& arrived, const wire::Frame& frame) {
-    if (!arrived.same_deployment) {
-        ++context_.drops.other_deployment;
-        return false;
-    }
-    if (std::holds_alternative<wire::Inspect>(frame.body))
-        return gate_.lets_in(frame.header, frame.body);
-    access_.refuse_reader(arrived, frame);
-    return false;
 }
 
 void MembershipSubsystem::take_older_frame(const io::FrameArrived& arrived,
@@ -122,7 +112,7 @@ void MembershipSubsystem::handle(const io::BeaconHeard& event) {
         ++context_.drops.other_group;
         return;
     }
-    if (frame->header.sender == context_.self && restarts_.is_sole_durable_voter() &&
+    if (frame->header.sender == context_.self && is_sole_durable_voter() &&
         beacon->self.endpoint != sender_.own_endpoint())
         return discovery_.heard_beacon(frame->header, *beacon);  // possibly from a clone
     if (!gate_.lets_in(frame->header, frame->body)) return;
@@ -164,7 +154,7 @@ bool MembershipSubsystem::screen_raft(const wire::Header& from, const raft::Mess
     }
     const auto term_of = [](const auto& each) { return each.term; };
     if (!is_reply && pair_.ignores_request(std::visit(term_of, message))) {
-        if (pair_.hears_only_lower_term()) restarts_.give_way_to(from.sender);
+        if (pair_.hears_only_lower_term()) give_way_to(from.sender);
         return false;
     }
     watch_.on_raft_message(from.sender, message);
@@ -193,7 +183,7 @@ void MembershipSubsystem::handle(const wire::Header& from, const wire::Hello& fr
     peers_.describes_itself(from.sender, frame.standing);
     discovery_.greeted(from, frame);
     if (frame.self.role == Role::member) pair_.note_epoch(from.sender, frame.standing);
-    restarts_.await_objection(from, frame);
+    await_objection(from, frame);
     founding_.note_data(from, frame.self, frame.standing);
     if (!group_.raft) return;
     if (adoption_.is_ordered_by(from, frame))
@@ -217,7 +207,7 @@ void MembershipSubsystem::handle(const wire::Header& from, const wire::HelloRepl
         if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());
     }
     const Peer* peer = discovery_.answered(from, reply);
-    if (peer == nullptr || !restarts_.withstands_objection(from, reply)) return;
+    if (peer == nullptr || !withstands_objection(from, reply)) return;
     if (context_.life.phase() == Phase::repairing && peer->same_but_size) {
         if (!reply.standing.leader_endpoint.empty())
             peers_.add_target(reply.standing.leader_endpoint, now());
@@ -234,7 +224,7 @@ void MembershipSubsystem::handle(const wire::Header& from, const wire::HelloRepl
     }
     if (context_.is_leaderless()) {
         if (leaderless_.met(from, *peer)) messages_.admit_waiting();
-        properties_.met(from.sender);
+        properties_.send_own_to(from.sender);
         return;
     }
     const wire::Standing& theirs = reply.standing;
@@ -261,18 +251,6 @@ void MembershipSubsystem::handle(const wire::Header& from, const wire::HelloRepl
 
 void MembershipSubsystem::handle(const wire::Header& from, const wire::FoundingProposal& frame) {
     if (!joining_.receives_state() && founding_.proposed(from, frame)) joining_.stop();
-}
-
-void MembershipSubsystem::handle(const wire::Header& from, const wire::FoundingAck& frame) {
-    founding_.answered(from, frame);
-}
-
-void MembershipSubsystem::handle(const wire::Header&, const wire::FoundingDone& frame) {
-    founding_.founded(frame);
-}
-
-void MembershipSubsystem::handle(const wire::Header& from, const wire::StateRequest& frame) {
-    state_fetch_.serve(from.sender, frame);
 }
 
 void MembershipSubsystem::handle(const wire::Header& from, const wire::StatePiece& frame) {

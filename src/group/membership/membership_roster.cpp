@@ -10,24 +10,20 @@ namespace quorate::group {
 
 void MembershipSubsystem::handle(const io::TransferLeadership& command, const Intake& intake) {
     if (!group_.leads()) {
-        context_.failed(command.request, ErrorCode::not_leader,
-                        "only the leader can transfer leadership: make the request on the leader");
-        return;
+        return context_.failed(
+            command.request, ErrorCode::not_leader,
+            "only the leader can transfer leadership: make the request on the leader");
     }
-    if (command.to == context_.self) {
-        context_.done(command.request);
-        return;
-    }
+    if (command.to == context_.self) return context_.done(command.request);
     Raft& raft = *group_.raft;
     if (!group_.has(command.to) || !raft.configuration().is_voter(command.to)) {
-        context_.failed(command.request, ErrorCode::unknown_member,
-                        "cannot transfer leadership to " + command.to.hex() +
-                            ": not a voting member of the group");
-        return;
+        return context_.failed(command.request, ErrorCode::unknown_member,
+                               "cannot transfer leadership to " + command.to.hex() +
+                                   ": not a voting member of the group");
     }
     const auto started = raft.transfer_leadership(context_.time, command.to);
     if (!started) return context_.failed(command.request, started.error());
-    leadership_transfer_->begin(command.request, command.to, intake.deadline);
+    leadership_transfer_.begin(command.request, command.to, intake.deadline);
 }
 
 void MembershipSubsystem::handle(const io::AskForSize& command, const Intake& intake) {
@@ -64,10 +60,7 @@ void MembershipSubsystem::handle(const consensus::RosterJoined& effect) {
     context_.membership_changed();
     admission_->entered(member.id);
     meet(member);
-    if (member.id == context_.self) {
-        report_joined();
-        return;
-    }
+    if (member.id == context_.self) return report_joined();
     if (context_.life.is_joined()) {
         context_.outbox.post(MemberJoined{member.id, member.name, member.role});
     }
@@ -206,7 +199,7 @@ void MembershipSubsystem::notice_start(MemberId id, base::Start start) {
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }
 
-/// Makes `start` the one process of member `id` whose frames are handled (restarts.h). If it
+/// Makes `start` the one process of member `id` whose frames are handled (restart_guard.h). If it
 /// replaces another start, resets the state that is kept about the member.
 void MembershipSubsystem::accept_start(MemberId id, base::Start start) {
     const base::Start known = peers_.start_of(id);

@@ -26,13 +26,10 @@ MembershipSubsystem::MembershipSubsystem(const Services& services, Transitions& 
       propose_([&log](const consensus::Command& command) { log.proposer().propose(command); }),
       watch_(services, failure_detector_, sizes_,
              std::bind_front(&StatusSubsystem::why_elected, &status)),
-      founding_(services, state_fetch_,
-                [this](auto snapshot, auto machine, Nanos withhold_until) {
-                    transitions_.enter(std::move(snapshot), std::move(machine), withhold_until);
-                    status_.diagnostics().elections().entered(now(), true);
-                }),
-      links_(services, discovery_.hellos(), messages_, joining_,
-             std::bind_front(&StatusSubsystem::clients, &status)) {}
+      founding_(services, state_fetch_, [this](auto snapshot, auto machine, Nanos withhold_until) {
+          transitions_.enter(std::move(snapshot), std::move(machine), withhold_until);
+          status_.diagnostics().elections().entered(now(), true);
+      }) {}
 
 void MembershipSubsystem::challenge_behind_messages(MemberId id, std::uint64_t nonce) {
     discovery_.hellos().challenge(sender_.endpoint_of(id), nonce,
@@ -131,8 +128,8 @@ void MembershipSubsystem::end_recovery(const io::LogStore::Stored& stored) {
     // If the other members are down, only a sole voter's former endpoint leads to its original. A
     // copy of a group of one contacts no stored address, because it may be a deployment of its own.
     const MemberRecord* own = group_.find(context_.self);
-    if (own != nullptr && own->endpoint != sender_.own_endpoint() &&
-        restarts_.is_sole_durable_voter() && group_.machine->spec().size > 1)
+    if (own != nullptr && own->endpoint != sender_.own_endpoint() && is_sole_durable_voter() &&
+        group_.machine->spec().size > 1)
         peers_.add_target(own->endpoint, now());
 }
 
@@ -146,14 +143,13 @@ void MembershipSubsystem::incarnation_began() {
     hold_off_.heard_of(group_.epoch());
     watch_.entered();
     for (const MemberRecord& member : group_.roster()) meet(member);
-    leadership_transfer_.emplace(context_);
     admission_.emplace(services(), failure_detector_, watch_, sizes_, propose_);
-    ages_.emplace(services(), context_.store);
+    ages_.emplace(services());
     rivals_.emplace(services(), watch_, *ages_, sizes_, voting_.clocks().wall());
 }
 
 void MembershipSubsystem::leader_elected(MemberId leader) {
-    leadership_transfer_->follows(leader);
+    leadership_transfer_.follows(leader);
     // Request admission from the new leader at once, because a restarted member cannot propose the
     // component's requests until it is admitted.
     if (!context_.life.is_admitted()) context_.wake_at(now());
@@ -162,7 +158,7 @@ void MembershipSubsystem::leader_elected(MemberId leader) {
 void MembershipSubsystem::stalled(Nanos late) {
     if (late < context_.timing().election_min) return;
     watch_.on_local_stall();
-    if (founding_.is_under_way()) founding_.abandon("this member stalled");
+    founding_.abandon("this member stalled");
     founding_.restart_wait();
 }
 
@@ -178,7 +174,7 @@ void MembershipSubsystem::run() {
     if (context_.life.phase() == Phase::seeking) look_for_group();
     successors_.on_turn();
     discovery_.on_turn();
-    if (context_.life.phase() != Phase::joined || restarts_.has_contenders())
+    if (context_.life.phase() != Phase::joined || guard_.has_contenders())
         context_.timers.arm(Timer::membership_watch, now());
 }
 
@@ -206,7 +202,7 @@ void MembershipSubsystem::look_for_group() {
 void MembershipSubsystem::on_heartbeat() {
     drop_former_state();  // Otherwise a reset below could carry it over instead of the newer state.
     if (group_.raft) {
-        leadership_transfer_->on_heartbeat();
+        leadership_transfer_.on_heartbeat();
         if (const auto finish = timings_.finish()) propose_(*finish);
         ages_->on_heartbeat();
         rivals_->on_heartbeat();
@@ -214,10 +210,10 @@ void MembershipSubsystem::on_heartbeat() {
         admission_->on_heartbeat();
         check_quorum();
     }
-    if (!group_.raft) store_data_holders();
+    if (!group_.raft) founding_.store_data_holders();
     state_fetch_.on_heartbeat();
     adoption_.on_heartbeat();
-    if (restarts_.is_overruled()) restarts_.give_way_to(group_.leader());
+    if (is_overruled()) give_way_to(group_.leader());
     if (context_.life.has_stopped()) return;
     peers_.recount_peers();
     if (context_.is_leaderless()) leaderless_.on_heartbeat();
@@ -231,17 +227,7 @@ void MembershipSubsystem::on_heartbeat() {
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
     check_access();
-    links_.on_heartbeat();
-}
-
-/// Stores which peers hold the group's data, because this blank member could otherwise found an
-/// empty group after a restart. At most one such write is pending, however many peers reply.
-void MembershipSubsystem::store_data_holders() {
-    if (context_.store == nullptr || context_.last_written < holders_write_) return;
-    auto holders = founding_.take_changed_data_holders();
-    if (!holders) return;
-    holders_write_ = ++context_.last_write;
-    context_.store->write(holders_write_, {.data_holders = std::move(holders)});
+    links_.on_heartbeat(status_.clients());
 }
 
 /// Requests readmission if this member was evicted, has restarted since it was admitted, or has

@@ -16,12 +16,14 @@
 #include "group/core/subsystem.h"
 #include "group/membership/admission.h"
 #include "group/membership/adoption.h"
+#include "group/membership/auto_repair.h"
 #include "group/membership/frame_gate.h"
 #include "group/membership/leaving.h"
 #include "group/membership/links.h"
 #include "group/membership/lone_founding.h"
+#include "group/membership/older_peers.h"
 #include "group/membership/properties.h"
-#include "group/membership/restarts.h"
+#include "group/membership/restart_guard.h"
 #include "group/membership/rivals.h"
 #include "group/reconfiguration/retiming_tracker.h"
 
@@ -71,21 +73,10 @@ public:
     /// Writes the status fields that membership owns.
     void describe(GroupStatus& status) const;
 
-    // ---- decisions, which RestartHandler makes too ----
-    /// The history that a member is about to join, and the version of the state that it began with.
-    struct Successor {
-        IncarnationId incarnation;
-        std::optional<wire::LogEnd> origin;
-    };
-    void give_up(const std::string& why, const std::optional<Successor>& successor = {});
-    void refuse(const std::string& why, MemberId by = {});
-    void store_refusal(io::Refusal refusal);
-    void accept_start(MemberId id, base::Start start);
-
     // ---- inputs ----
     /// Returns the decoded frame, or nullopt if it was dropped, held back or fully handled.
     std::optional<wire::Frame> screen(const io::FrameArrived& arrived);
-    std::vector<io::FrameArrived> take_held_frames() { return restarts_.take_held_frames(); }
+    std::vector<io::FrameArrived> take_held_frames() { return guard_.on_turn(); }
     /// Returns whether Raft may receive `message`. A newcomer enters its incarnation here.
     bool screen_raft(const wire::Header& from, const raft::Message& message);
     /// Call it after Raft has received `message`.
@@ -99,9 +90,13 @@ public:
     void handle(const wire::Header& from, const wire::Hello& frame);
     void handle(const wire::Header& from, const wire::HelloReply& reply);
     void handle(const wire::Header& from, const wire::FoundingProposal& frame);
-    void handle(const wire::Header& from, const wire::FoundingAck& frame);
-    void handle(const wire::Header& from, const wire::FoundingDone& frame);
-    void handle(const wire::Header& from, const wire::StateRequest& frame);
+    void handle(const wire::Header& from, const wire::FoundingAck& frame) {
+        founding_.answered(from, frame);
+    }
+    void handle(const wire::Header&, const wire::FoundingDone& frame) { founding_.founded(frame); }
+    void handle(const wire::Header& from, const wire::StateRequest& frame) {
+        state_fetch_.serve(from.sender, frame);
+    }
     void handle(const wire::Header& from, const wire::StatePiece& frame);
     void handle(const wire::Header& from, const wire::JoinRequest& request);
     void handle(const wire::Header& from, const wire::JoinReply& frame);
@@ -141,10 +136,13 @@ public:
     /// `has_requests` is true while queued requests still wait to precede the Leave.
     void continue_leaving(bool has_requests);
     /// Completes the request to leave, if there is one. Call it once the member has stopped.
-    void complete_stop();
+    void complete_stop() {
+        group_.members_met.clear();
+        if (context_.life.is_leaving()) leaving_.complete_request();
+    }
     /// Stops using a data directory that an applied entry has proven to be a copy.
     void retire_if_copy() {
-        if (context_.life.is_copy() && group_.raft) restarts_.retire_copied_directory({});
+        if (context_.life.is_copy() && group_.raft) retire_copied_directory({});
     }
     void member_began() override;
     void member_ends() override;
@@ -165,7 +163,10 @@ private:
     void run() override;
     void conclude() override { pair_.complete_requests(); }
     // ---- membership_endings.cpp ----
+    void give_up(const std::string& why, const wire::Standing* successor = nullptr);
     void dissolve(const std::string& why);
+    void refuse(const std::string& why, MemberId by = {});
+    void store_refusal(io::Refusal refusal);
     void drop_former_state();
     void send_farewell();
     wire::Farewell farewell_to(MemberId id, bool clean) const;
@@ -174,18 +175,29 @@ private:
 
     // ---- membership_frames.cpp ----
     bool admits(const io::FrameArrived& arrived, const wire::Frame& frame);
-    bool admits_reader(const io::FrameArrived& arrived, const wire::Frame& frame);
+    bool admits_peer(const io::FrameArrived& arrived, const wire::Frame& frame);
     void take_older_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
 
     // ---- membership_roster.cpp ----
     void meet(const MemberRecord& member);
     std::vector<MemberInfo> members() const;
     void notice_start(MemberId id, base::Start start);
+    void accept_start(MemberId id, base::Start start);
+    // ---- membership_restarts.cpp ----
+    bool is_sole_durable_voter() const;
+    bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
+    void handle_outdated_reply(const wire::Header& from, const wire::HelloReply& reply);
+    bool is_outdated_copy(const wire::Header& from) const;
+    void await_objection(const wire::Header& from, const wire::Hello& hello);
+    bool withstands_objection(const wire::Header& from, const wire::HelloReply& reply);
+    void take_frame_with_own_id(const io::FrameArrived& arrived, const wire::Frame& frame);
+    void retire_copied_directory(MemberId detected_by);
+    bool is_overruled();
+    void give_way_to(MemberId leader);
 
     // ---- membership_subsystem.cpp ----
     wire::Seniority seniority_for(IncarnationId receiver);
     void check_quorum();
-    void store_data_holders();
     void rejoin_if_needed();
     void check_access();
 
@@ -217,22 +229,22 @@ private:
     OlderPeers older_peers_{*this, discovery_, founding_, access_};
     AutoRepair auto_repair_{context_};
     FrameGate gate_{*this, joining_, access_};
-    RestartHandler restarts_{*this, *this, discovery_, watch_, access_, older_peers_, auto_repair_};
+    RestartGuard guard_{*this, discovery_.hellos(),
+                        std::bind_front(&MembershipSubsystem::accept_start, this)};
     LeaderlessGroup leaderless_{*this, failure_detector_};
     Properties properties_{*this, leaderless_, propose_};
     Pair pair_{*this, failure_detector_, watch_, propose_};
     LoneFounding lone_founding_{*this, founding_, pair_};
     SuccessorWatch successors_{*this, watch_};
-    Leaving leaving_{
-        *this,
-        watch_,
-        successors_,
-        messages_,
-        [this](MemberId id, std::uint64_t nonce) { challenge_behind_messages(id, nonce); },
-        propose_};
-    Links links_;
+    Leaving leaving_{*this,
+                     watch_,
+                     successors_,
+                     messages_,
+                     std::bind_front(&MembershipSubsystem::challenge_behind_messages, this),
+                     propose_};
+    Links links_{*this, discovery_.hellos(), messages_, joining_};
+    LeadershipTransfer leadership_transfer_{context_};
     // These exist only in an incarnation.
-    std::optional<LeadershipTransfer> leadership_transfer_;
     std::optional<Admission> admission_;
     std::optional<AgeTracker> ages_;
     std::optional<Rivals> rivals_;
@@ -245,8 +257,17 @@ private:
         IncarnationId into;
     };
     std::optional<Superseded> superseded_;
-    bool state_survives_ = false;      ///< What give_up() has decided, for the Farewells.
-    std::uint64_t holders_write_ = 0;  ///< The last write of store_data_holders().
+    bool state_survives_ = false;  ///< What give_up() has decided, for the Farewells.
+    /// The time from which is_overruled() measures how long a lease-holding leader's log has
+    /// conflicted with this member's committed entries. Each call that cannot confirm such a
+    /// conflict sets it to the current time.
+    Nanos not_overruled_at_{};
+    /// Set while the log of the most recently known leader conflicts with this member's committed
+    /// entries: that leader, and the time when the conflict began. Otherwise `leader` is empty.
+    struct {
+        MemberId leader;
+        Nanos since = base::never;
+    } conflict_;
 };
 
 }  // namespace quorate::group

@@ -3,13 +3,10 @@
 //
 //   properties.set(command);     // handles the component's request
 //   properties.on_heartbeat();   // publishes any changes
-//   properties.met(id);          // leaderless group: sends them to a peer that may lack them
 #pragma once
 
 #include <algorithm>
-#include <functional>
 
-#include "group/core/services.h"
 #include "group/membership/leaderless_group.h"
 #include "support/reserved_properties.h"
 
@@ -31,11 +28,10 @@ public:
     /// Writes this member's latest value of the property `name` into its entry in `members`, for a
     /// property that matters most while nothing can commit. Does nothing if it is not set.
     void show_uncommitted(std::string_view name, std::vector<MemberInfo>& members) const;
-    void met(MemberId id) { send_own_to(id); }
-
-private:
+    /// Sends the properties to a member of a leaderless group that may lack them.
     void send_own_to(MemberId id);
 
+private:
     LeaderlessGroup& leaderless_;
     const Propose propose_;
     std::vector<Property>& own_ = context_.options.retained->properties;

@@ -172,7 +172,7 @@ private:
 
 /// Tracks the component's request for a leadership transfer, which Raft::transfer_leadership()
 /// performs. The request succeeds when the target becomes the leader. It fails on timeout, or when
-/// another transfer replaces it. Each incarnation has its own instance.
+/// another transfer replaces it.
 class LeadershipTransfer {
 public:
     explicit LeadershipTransfer(Context& context) : context_(context) {}

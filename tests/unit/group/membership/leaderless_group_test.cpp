@@ -62,7 +62,7 @@ TEST(Properties, AreSentDirectlyInALeaderlessGroup) {
     ASSERT_EQ(sent.size(), 1u);
     EXPECT_EQ(sent[0].body.all, (std::vector<Property>{{"zone", "north"}}));
     here.meets(3);
-    here.properties.met(member(3));
+    here.properties.send_own_to(member(3));
     EXPECT_EQ(here.sent<wire::Properties>().size(), 1u) << "who comes later hears of them";
     here.company.shows(member(2), {{"unit", "kW"}});
     here.company.shows(member(2), {{"unit", "kW"}});

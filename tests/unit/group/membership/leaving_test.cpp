@@ -29,7 +29,10 @@ TEST(Leaving, FinishesImmediatelyIfTheMemberHasNotJoined) {
     Leaver here;
     here.leaving.begin(7, false);
     EXPECT_EQ(here.leaving.advance(), Leaving::Step::done);
-    EXPECT_EQ(here.leaving.request(), 7u);
+    here.leaving.complete_request();
+    const RequestDone done = here.told<RequestDone>().at(0);
+    EXPECT_EQ(done.request, 7u);
+    EXPECT_TRUE(done.ok());
 }
 
 TEST(Leaving, ProposesALeaveAndWaitsUntilItIsApplied) {
@@ -59,7 +62,8 @@ TEST(Leaving, TheOnlyVoterAbandonsALearnerThatAcknowledgesNothingForTwoSeconds) 
     EXPECT_EQ(advance_after(0ms), Leaving::Step::seat_successor);
     EXPECT_EQ(advance_after(1999ms), Leaving::Step::seat_successor);
     EXPECT_EQ(advance_after(1ms), Leaving::Step::done);
-    EXPECT_TRUE(here.leaving.find_abandoned_hand_over());
+    here.leaving.complete_request();
+    EXPECT_EQ(here.told<RequestDone>().at(0).error.value().code, ErrorCode::timeout);
 }
 
 TEST(Leaving, TakesTwoSecondsAtMost) {

@@ -20,24 +20,20 @@ struct Linked : AmongOthers {
                                 watch,    sizes,
                                 joining,  [](IncarnationId) { return wire::Seniority{}; }};
     Messages messages{services, [](MemberId, const wire::AppMessage&) {}};
-    const std::map<std::string, Nanos> clients = {};
-    Links links{services, introductions.hellos(), messages,
-                joining, [this]() -> const auto& {return clients;
-}
-};  // namespace
-};  // namespace quorate::group
+    Links links{services, introductions.hellos(), messages, joining};
+};
 
 TEST(Links, AreClosedPeriodicallyIfUnused) {
     Linked here;
     here.meet(2);
     here.transport.linked = {Linked::endpoint_of(2), "tcp://10.0.0.99:1"};
-    here.links.on_heartbeat();
+    here.links.on_heartbeat({});
     EXPECT_EQ(here.transport.closed, std::vector<std::string>{"tcp://10.0.0.99:1"});
     here.transport.closed.clear();
-    here.links.on_heartbeat();
+    here.links.on_heartbeat({});
     EXPECT_TRUE(here.transport.closed.empty()) << "not in each turn";
     here.pass(here.context.timing().peer_timeout);
-    here.links.on_heartbeat();
+    here.links.on_heartbeat({});
     EXPECT_EQ(here.transport.closed.size(), 1u);
 }
 
@@ -53,7 +49,7 @@ TEST(Links, AFollowerInALargeGroupClosesItsLinkToASilentNonMember) {
     const auto follow_leader = [&] {
         here.known.raft->receive(here.context.time, member(2), heartbeat);
         here.pump();
-        here.links.on_heartbeat();
+        here.links.on_heartbeat({});
     };
     follow_leader();
     ASSERT_TRUE(here.introductions.hellos().is_settled());

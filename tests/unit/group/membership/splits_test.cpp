@@ -17,7 +17,7 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
     rival.leader = consensus::member(7);
     rival.quorum = rival.lease = true;
     rival.seniority = wire::Seniority{.age = std::chrono::hours(1), .size = 3};
-    const AgeTracker ages(here.services, nullptr);
+    const AgeTracker ages(here.services);
     Rivals rivals(here.services, here.watch, ages, here.sizes, here.clocks.wall());
     wire::Header from;
     from.sender = rival.leader;

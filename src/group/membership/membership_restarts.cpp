@@ -1,10 +1,14 @@
-#include "group/membership/restarts.h"
+// The part of MembershipSubsystem that handles the restarts of durable peers, and data directories
+// that are copies or have diverged. restart_guard.h defines a *start* and the *accepted* start.
+//
+// - A process is *admitted* once the group has committed its start to the roster.
+// - A *clone* is a process that runs on a copy of another member's data directory.
+#include "group/membership/membership_subsystem.h"
 
 #include <algorithm>
 #include <tuple>
 
 #include "base/variants.h"
-#include "group/membership/membership_subsystem.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -47,27 +51,15 @@ bool outranks(const Context& context, raft::Index commit, Nanos led_for, const w
 }
 }  // namespace
 
-RestartHandler::RestartHandler(const Services& services, MembershipSubsystem& membership,
-                               PeerDiscovery& discovery, QuorumWatch& watch, Access& access,
-                               const OlderPeers& older_peers, AutoRepair& auto_repair)
-    : Services(services),
-      membership_(membership),
-      discovery_(discovery),
-      watch_(watch),
-      access_(access),
-      older_peers_(older_peers),
-      auto_repair_(auto_repair),
-      guard_(services, discovery.hellos(),
-             std::bind_front(&MembershipSubsystem::accept_start, &membership)) {}
-
-bool RestartHandler::is_sole_durable_voter() const {
+bool MembershipSubsystem::is_sole_durable_voter() const {
     return group_.raft && context_.run > 0 &&
            raft::is_quorum(group_.raft->configuration(),
                            [this](MemberId id) { return id == context_.self; });
 }
 
-bool RestartHandler::is_of_accepted_start(const io::FrameArrived& arrived,
-                                          const wire::Frame& frame) {
+/// Any other frame is dropped, or held until take_held_frames() returns it.
+bool MembershipSubsystem::is_of_accepted_start(const io::FrameArrived& arrived,
+                                               const wire::Frame& frame) {
     const wire::Header& from = frame.header;
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = guard_.screen(arrived, frame);
@@ -89,7 +81,7 @@ bool RestartHandler::is_of_accepted_start(const io::FrameArrived& arrived,
         if (context_.run == 0 && group_.raft && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
             from.start() == group_.machine->last_start(from.sender)) {
-            membership_.accept_start(from.sender, from.start());
+            accept_start(from.sender, from.start());
             return true;
         }
         objection = wire::Objection::confirmed;
@@ -110,8 +102,8 @@ bool RestartHandler::is_of_accepted_start(const io::FrameArrived& arrived,
 /// In particular, if this member has no leader while the sender holds the lease, this member has
 /// been dropping its leader's frames. It then accepts the sender, or calls give_way_to() if their
 /// histories have diverged.
-void RestartHandler::handle_outdated_reply(const wire::Header& from,
-                                           const wire::HelloReply& reply) {
+void MembershipSubsystem::handle_outdated_reply(const wire::Header& from,
+                                                const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     // Outside an incarnation, this member has no log to show which of a peer's two processes is
@@ -120,7 +112,7 @@ void RestartHandler::handle_outdated_reply(const wire::Header& from,
     // after this member accepted the other process.
     if (!group_.raft && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
-        return membership_.accept_start(from.sender, from.start());
+        return accept_start(from.sender, from.start());
     if (!group_.raft || theirs.incarnation != group_.incarnation()) return;
     // has_quorum() alone does not show that this member hears a leader. For example, a leader that
     // was restored from a backup has an outdated run number, so this member drops its frames. Yet
@@ -143,7 +135,7 @@ void RestartHandler::handle_outdated_reply(const wire::Header& from,
         // Accept any other sender, and leave it to Raft to detect conflicting entries.
         if (lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
-        return membership_.accept_start(from.sender, from.start());
+        return accept_start(from.sender, from.start());
     }
     // Find other peers to talk to: the sender may be this member's only seed, and it will exit if
     // its data directory is outdated. Contact the leader that the reply names or, if it names none,
@@ -160,7 +152,7 @@ void RestartHandler::handle_outdated_reply(const wire::Header& from,
 ///
 /// The sender must be in the roster or in the Raft configuration. The configuration counts too
 /// because an old copy's roster may lack a voter that has since become the leader.
-bool RestartHandler::is_outdated_copy(const wire::Header& from) const {
+bool MembershipSubsystem::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && group_.raft && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
 }
@@ -169,7 +161,7 @@ bool RestartHandler::is_outdated_copy(const wire::Header& from) const {
 /// votes. The sender may be the only member that can recognize an old copy, and the connection to
 /// it may still need its handshakes. Only a Hello during the startup wait counts, so that hosts
 /// that boot one after another cannot keep postponing the election.
-void RestartHandler::await_objection(const wire::Header& from, const wire::Hello& hello) {
+void MembershipSubsystem::await_objection(const wire::Header& from, const wire::Hello& hello) {
     if (!group_.raft || context_.run == 0 || context_.life.is_admitted() ||
         !hold_off_.withholds(context_.time) || group_.leader() || hello.standing.leader ||
         from.incarnation != group_.incarnation() || is_sole_durable_voter())
@@ -179,7 +171,10 @@ void RestartHandler::await_objection(const wire::Header& from, const wire::Hello
         group_.raft->withhold(context_.time.raw + context_.timing().election_min);
 }
 
-bool RestartHandler::withstands_objection(const wire::Header& from, const wire::HelloReply& reply) {
+/// Handles a fresh HelloReply, in which the peer may object that this member's data directory is a
+/// copy. Returns false if this member has stopped using the directory as a result.
+bool MembershipSubsystem::withstands_objection(const wire::Header& from,
+                                               const wire::HelloReply& reply) {
     // Only a member with a data directory has a start token, and can make or receive an objection.
     if (!group_.raft || from.token == 0 || context_.start().token == 0) return true;
     const wire::Provenance& theirs = reply.provenance;
@@ -212,8 +207,8 @@ bool RestartHandler::withstands_objection(const wire::Header& from, const wire::
 /// that case the two compare their starts directly, to decide which one keeps running.
 ///
 /// Ignores this process's own frames, which arrive if its seeds include its own endpoint.
-void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
-                                            const wire::Frame& frame, Nanos led_for) {
+void MembershipSubsystem::take_frame_with_own_id(const io::FrameArrived& arrived,
+                                                 const wire::Frame& frame) {
     const wire::Header& from = frame.header;
     const base::Start own = context_.start();
     if (!group_.raft || from.incarnation != group_.incarnation() || from.token == 0 ||
@@ -237,7 +232,7 @@ void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
         discovery_.asked_at(*reply) == base::long_ago)
         return;
     Raft& raft = *group_.raft;
-    if (outranks(context_, raft.commit_index(), led_for, from, *reply)) return;
+    if (outranks(context_, raft.commit_index(), ages_->led_for(), from, *reply)) return;
     const wire::Provenance& theirs = reply->provenance;
     const std::string problem =
         "a copy of this data directory is in use at " + reply->self.endpoint;
@@ -266,25 +261,25 @@ void RestartHandler::take_frame_with_own_id(const io::FrameArrived& arrived,
 
 /// Stops using the data directory and the id for good. The member then exits or, with auto_repair,
 /// tries to rejoin under a new id.
-void RestartHandler::retire_copied_directory(MemberId detected_by) {
+void MembershipSubsystem::retire_copied_directory(MemberId detected_by) {
     context_.life.mark_as_copy();
-    membership_.store_refusal({copied_directory, true});
+    store_refusal({copied_directory, true});
     if (!context_.options.member.auto_repair || context_.store == nullptr ||
         context_.life.is_leaving())
-        return membership_.refuse(copied_directory, detected_by);
+        return refuse(copied_directory, detected_by);
     const Raft& raft = *group_.raft;
     io::Remains remains{.problem = "it is an outdated copy or a clone",
                         .incarnation = group_.incarnation(),
                         .readable = raft.commit_index(),
                         .terms = raft.log().terms()};
-    membership_.give_up("the data directory is an outdated copy or a clone");
+    give_up("the data directory is an outdated copy or a clone");
     auto_repair_.begin(std::move(remains));
 }
 
 /// Returns whether the leader's log has conflicted with this member's committed entries for 2 *
 /// election_max, while that leader held its lease. The lease must be confirmed by HelloReplies
 /// throughout: an Append can be forged, whereas a HelloReply must echo a fresh nonce.
-bool RestartHandler::is_overruled() {
+bool MembershipSubsystem::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = group_.raft ? group_.raft->contradicted_since() : base::never;
     // Keep the recorded log conflict (`conflict_`) while no leader is known. A leader that was
@@ -320,12 +315,11 @@ bool RestartHandler::is_overruled() {
 /// Handles a leader whose log lacks some of this member's committed entries. That can happen after
 /// a data directory was restored from a backup. This member stops if it has a data directory, and
 /// otherwise abandons its incarnation.
-void RestartHandler::give_way_to(MemberId leader) {
+void MembershipSubsystem::give_way_to(MemberId leader) {
     if (context_.run == 0)
-        return membership_.give_up(
-            "the leader's log conflicts with this member's committed entries");
+        return give_up("the leader's log conflicts with this member's committed entries");
     const bool is_recoverable = context_.options.member.role == Role::member;
-    membership_.refuse(
+    refuse(
         std::string("committed entries in the data directory conflict with the group's log: ") +
             (context_.options.spec.pair ? "both members of the pair have run alone, or " : "") +
             "this member or the others were restored from an outdated copy. This directory may "
