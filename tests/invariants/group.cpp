@@ -70,10 +70,11 @@ void Joining::check_invariants() const {
 void Admission::check_invariants() const {
     if (!group_.leads()) return;  // Only a leader uses these tables, and the scan is slow.
     for (const MemberRecord& member : group_.roster()) {
-        QUORATE_CHECK(entered_at_.contains(member.id),
+        QUORATE_CHECK(listed_.contains(member.id),
                       "Admission: the peer timeout of every roster member has started");
     }
-    QUORATE_CHECK(!evicting_.contains(context_.self), "Admission: a leader never evicts itself");
+    QUORATE_CHECK(!listed_.contains(context_.self) || listed_.at(context_.self).evict_at == Nanos{},
+                  "Admission: a leader never evicts itself");
 }
 
 void Leaving::check_invariants() const {

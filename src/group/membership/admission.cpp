@@ -25,20 +25,13 @@ Admission::Admission(const Services& services, FailureDetector& failure_detector
 }
 
 void Admission::entered(MemberId id) {
-    entered_at_[id] = context_.now();
+    listed_[id] = {now()};
     newcomers_.erase(id);
-    evicting_.erase(id);
-}
-
-void Admission::left(MemberId id) {
-    entered_at_.erase(id);
-    evicting_.erase(id);
 }
 
 void Admission::restored() {
-    for (const MemberRecord& member : group_.roster()) {
-        entered_at_.try_emplace(member.id, context_.now());
-    }
+    for (const MemberRecord& member : group_.roster())
+        listed_.try_emplace(member.id, Listed{now()});
 }
 
 void Admission::asked(const wire::Header& from, const wire::JoinRequest& request) {
@@ -179,8 +172,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
 }
 
 bool Admission::all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const {
-    const auto& roster = group_.roster();
-    return std::all_of(roster.begin(), roster.end(), [&](const MemberRecord& member) {
+    return std::ranges::all_of(group_.roster(), [&](const MemberRecord& member) {
         return member.id == context_.self || !counts(member.role) ||
                (!peers_.is_dead(member.id) && failure_detector_.last_heard_at(member.id) >= moment);
     });
@@ -198,12 +190,11 @@ void Admission::on_heartbeat() {
         // Measure silence from this leader's election or from the member's entry into the roster,
         // whichever is later. is_silent() also ignores the time before this leader's own last
         // stall.
-        const auto entered = entered_at_.find(member.id);
-        const Nanos since = entered != entered_at_.end() ? entered->second : context_.now();
+        Listed& listed = listed_.try_emplace(member.id, Listed{now()}).first->second;
         const bool silent =
-            failure_detector_.is_silent(member.id, std::max(watch_.led_since(), since));
+            failure_detector_.is_silent(member.id, std::max(watch_.led_since(), listed.since));
         if (!silent && !peers_.is_dead(member.id)) continue;
-        if (!context_.may_repeat(evicting_[member.id], context_.timing().election_max)) continue;
+        if (!context_.may_repeat(listed.evict_at, context_.timing().election_max)) continue;
         context_.log_info("evicting member " + member.name +
                           (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});

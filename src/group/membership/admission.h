@@ -34,7 +34,7 @@ public:
 
     // ---- called when the log changes the roster ----
     void entered(MemberId id);
-    void left(MemberId id);
+    void left(MemberId id) { listed_.erase(id); }
     /// Starts the peer timeout of the roster members that a newly installed snapshot has added.
     void restored();
 
@@ -55,17 +55,18 @@ private:
         Nanos last_asked{};
         Nanos propose_at{};
     };
+    struct Listed {
+        Nanos
+            since{};  ///< When it was first seen in the roster. Its peer timeout starts no earlier.
+        Nanos evict_at{};  ///< The earliest time to propose its Leave again.
+    };
 
     FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
     Propose propose_;
     std::map<MemberId, Newcomer> newcomers_;
-    /// For each member being evicted, the earliest time to propose its Leave again.
-    std::map<MemberId, Nanos> evicting_;
-    /// For each roster member, when it was first seen in the roster. Its peer timeout starts no
-    /// earlier.
-    std::map<MemberId, Nanos> entered_at_;
+    std::map<MemberId, Listed> listed_;  ///< One for each roster member.
 };
 
 }  // namespace quorate::group

@@ -1,7 +1,6 @@
 #include "group/membership/joining.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "group/membership/adoption.h"
 #include "group/membership/discovery_rules.h"
@@ -55,8 +54,7 @@ bool Joining::on_turn() {
 }
 
 void Joining::check_timeouts() {
-    const auto& peers = peers_.all();
-    const bool still_there = std::any_of(peers.begin(), peers.end(), [&](const auto& entry) {
+    const bool still_there = std::ranges::any_of(peers_.all(), [&](const auto& entry) {
         return decides(entry.second) && entry.second.standing.incarnation == target_->incarnation;
     });
     const Nanos timeout = context_.timing().peer_timeout;

@@ -5,8 +5,6 @@
 // only HelloReplies, and the refusal of its JoinRequest. No member stops because of it.
 #pragma once
 
-#include <string>
-
 #include "group/membership/access.h"
 #include "group/membership/founding.h"
 #include "group/membership/peer_discovery.h"

@@ -215,9 +215,8 @@ void QuorumWatch::list_members(std::vector<MemberInfo>& members) const {
 
 /// Returns the number of live members in the roster, excluding observers.
 std::uint32_t QuorumWatch::alive_count() const {
-    const auto& roster = group_.roster();
     return static_cast<std::uint32_t>(
-        std::count_if(roster.begin(), roster.end(), [&](const MemberRecord& member) {
+        std::ranges::count_if(group_.roster(), [&](const MemberRecord& member) {
             return member.role != Role::observer && is_alive(member.id);
         }));
 }

@@ -141,15 +141,12 @@ wire::Standing Rivals::own_standing() const {
     return ours;
 }
 
-bool Rivals::has_replied_since(const MemberRecord& member, Nanos since) const {
-    const Peer* peer = peers_.find(member.id);
-    return peer != nullptr && peer->answered_at >= since;
-}
-
 bool Rivals::has_queried_roster() const {
     return group_.leads() && !contests_.empty() &&
            std::ranges::all_of(group_.roster(), [this](const MemberRecord& member) {
-               return member.id == context_.self || has_replied_since(member, queries_since_);
+               const Peer* peer = peers_.find(member.id);
+               return member.id == context_.self ||
+                      (peer != nullptr && peer->answered_at >= queries_since_);
            });
 }
 
@@ -159,7 +156,7 @@ void Rivals::query_roster() {
         std::max(queries_since_, context_.now() - verdict_validity(context_.timing()));
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = peers_.find(member.id);
-        if (peer != nullptr && !has_replied_since(member, queries_since_))
+        if (peer != nullptr && peer->answered_at < queries_since_)
             peers_.request_reply(peer->address.endpoint, context_.now(), since);
     }
 }

@@ -106,7 +106,6 @@ private:
     wire::Standing own_standing() const;
     wire::Seniority own_seniority() const;
     bool has_queried_roster() const;
-    bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
     bool must_raise_epoch() const;
     bool may_decide(const Contest& contest) const;

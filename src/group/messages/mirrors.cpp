@@ -215,12 +215,6 @@ bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) c
     return is_voter && !has_failed && waited < timing.election_min;
 }
 
-void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
-                              const base::BlockVersion& version) {
-    if (version > newest_seen(mirror) || std::ranges::count(mirror.checked, member) > 0) return;
-    mirror.checked.push_back(member);
-}
-
 /// Subscribes to the blocks of the leader and of the other voters. The voters are included because
 /// one of them may have a newer block than a newly elected leader, or may become the next leader.
 /// Followers in a large group subscribe to fewer members (see relies_on_leader()).
@@ -300,9 +294,9 @@ void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     }
     if (block.query_term != 0) {
         if (block.query_term != token_.term) return;
-        compare_version(*mirror, from, block.version);
-        if (block.is_newest && from == leader_ && block.version <= newest_seen(*mirror) &&
-            avoids_queries(context_, group_))
+        if (block.version > newest_seen(*mirror)) return;
+        if (std::ranges::count(mirror->checked, from) == 0) mirror->checked.push_back(from);
+        if (block.is_newest && from == leader_ && avoids_queries(context_, group_))
             mirror->is_confirmed_by_leader = true;
         return;
     }

@@ -107,9 +107,6 @@ private:
     /// Returns whether `mirror` must learn the version of `member`'s newest block before it counts
     /// as up to date.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
-    /// Adds `member` to `mirror.checked`, unless it has a newer block than this mirror has seen.
-    /// `version` is the version of that member's newest block.
-    void compare_version(OpenMirror& mirror, MemberId member, const base::BlockVersion& version);
     /// Sends a MirrorRequest, which acknowledges `piece` unless that is 0.
     void request(const OpenMirror& mirror, MemberId to, std::uint16_t piece = 0);
     /// Returns true if `block` completes a newer block than this mirror has seen.

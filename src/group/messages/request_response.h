@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <string>
 
 #include "group/messages/messages.h"
 

@@ -1,6 +1,5 @@
 #include "group/sessions/expiry.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

@@ -11,7 +11,6 @@
 // Each incarnation has its own instance.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 

@@ -182,16 +182,14 @@ void PollManager::closed(PollId poll) {
 
 /// Rebuilds the timers from the state machine. Polls that were already known keep their deadlines.
 void PollManager::restored() {
-    base::RecyclingMap<PollId, Deadline> deadlines;
+    std::erase_if(deadlines_, [this](const auto& each) { return !machine_.find_poll(each.first); });
     agreed_actions_.clear();
     abstentions_.clear();
     for (const auto& [id, poll] : machine_.open_polls()) {
-        const auto known = deadlines_.find(id);
-        deadlines[id] = known != deadlines_.end() ? known->second : Deadline{};
+        deadlines_.try_emplace(id);
         if (poll.waits_for_stamp()) agreed_actions_[id] = context_.now();
         if (poll.voter_count() < poll.electorate.size()) abstentions_[id] = context_.now();
     }
-    deadlines_ = std::move(deadlines);
 }
 
 }  // namespace quorate::group

@@ -7,7 +7,6 @@
 // that it can detect a step of its wall clock even without a leader.
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "group/core/services.h"
