@@ -44,7 +44,7 @@ Leaving::Step Leaving::advance() {
 }
 
 bool Leaving::is_slow(Step step) const {
-    if (step == Step::drain_messages) return drain_.is_slow();
+    if (step == Step::drain_messages) return now() >= began_at_ + context_.timing().heartbeat;
     return step == Step::seat_successor &&
            context_.now() >= began_at_ + context_.timing().election_max;
 }

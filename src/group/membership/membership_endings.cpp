@@ -254,8 +254,7 @@ void MembershipSubsystem::send_farewell() {
         if (only_voters && (!configuration.is_voter(member.id) ||
                             (configuration.is_large() && !links_.monitors(member.id))))
             continue;
-        sender_.send(member.id, sender_.endpoint_of(member.id),
-                     farewell_to(member.id, context_.life.is_leaving()));
+        sender_.send_to(member.id, farewell_to(member.id, context_.life.is_leaving()));
     }
     // An evicted voter still votes, and a member that is leaving may not have learned that its
     // Leave is committed. Skip those that are silent: flushing their links would only delay the

@@ -10,15 +10,13 @@ constexpr Nanos longest_transit = std::chrono::seconds(10);
 
 void MessageDrain::begin(Messages& messages, Nanos timeout, Nanos heard_since) {
     messages.stop_awaiting_filters();
-    began_at_ = context_.now();
-    deadline_ = began_at_ + timeout;
+    deadline_ = now() + timeout;
     pending_.clear();
     nonce_.reset();
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = peers_.find(member.id);
         const Nanos heard_at = peer != nullptr ? peer->heard_at : base::long_ago;
-        if (heard_at >= heard_since &&
-            messages.sent_to(member.id).last + longest_transit > began_at_)
+        if (heard_at >= heard_since && messages.sent_to(member.id).last + longest_transit > now())
             pending_.push_back(member.id);
     }
 }

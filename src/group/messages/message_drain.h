@@ -29,16 +29,12 @@ public:
     bool acknowledge(MemberId from, std::uint64_t nonce);
     /// Returns whether every receiver has replied or is gone.
     bool is_complete() const { return pending_.empty(); }
-    /// Returns whether a heartbeat interval has passed since begin(). A leader that is leaving the
-    /// group then releases its lease, so that a slow receiver does not delay the next leader.
-    bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
 
 private:
     const Challenge challenge_;
     std::vector<MemberId> pending_;
     /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.
     std::optional<std::uint64_t> nonce_;
-    Nanos began_at_{};
     Nanos deadline_{};
 };
 
