@@ -56,8 +56,8 @@ private:
         Nanos propose_at{};
     };
     struct Listed {
-        Nanos
-            since{};  ///< When it was first seen in the roster. Its peer timeout starts no earlier.
+        /// When it was first seen in the roster. Its peer timeout starts no earlier.
+        Nanos since{};
         Nanos evict_at{};  ///< The earliest time to propose its Leave again.
     };
 

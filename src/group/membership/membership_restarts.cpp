@@ -57,7 +57,8 @@ bool MembershipSubsystem::is_sole_durable_voter() const {
                            [this](MemberId id) { return id == context_.self; });
 }
 
-/// Any other frame is dropped, or held until take_held_frames() returns it.
+/// Returns whether the frame comes from the sender's accepted start. Any other frame is dropped, or
+/// held until take_held_frames() returns it.
 bool MembershipSubsystem::is_of_accepted_start(const io::FrameArrived& arrived,
                                                const wire::Frame& frame) {
     const wire::Header& from = frame.header;

@@ -183,6 +183,7 @@ private:
     std::vector<MemberInfo> members() const;
     void notice_start(MemberId id, base::Start start);
     void accept_start(MemberId id, base::Start start);
+
     // ---- membership_restarts.cpp ----
     bool is_sole_durable_voter() const;
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
