@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "apps/common/command_line.h"
+#include "support/enum_names.h"
 #include "support/option_text.h"
 
 namespace quorate::apps {
@@ -18,7 +19,7 @@ struct ValueText {
     template <class T>
     std::string operator()(T* field) const {
         if constexpr (std::is_enum_v<T>) {
-            return support::split_at('|', option.choices).at(static_cast<std::size_t>(*field));
+            return std::string(support::enum_name(*field));
         } else if constexpr (std::is_integral_v<T>) {
             const auto number = static_cast<std::int64_t>(*field);
             return number < option.range.min ? "" : support::number_text(option, number);

@@ -39,18 +39,4 @@ std::optional<Error> find_problem(const RealTime& options) {
     return find_problem("action", options.action);
 }
 
-std::string_view to_string(Scheduling policy) {
-    switch (policy) {
-        case Scheduling::inherited:
-            return "inherited";
-        case Scheduling::other:
-            return "other";
-        case Scheduling::fifo:
-            return "fifo";
-        case Scheduling::rr:
-            return "rr";
-    }
-    return "inherited";
-}
-
 }  // namespace quorate

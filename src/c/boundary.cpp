@@ -81,7 +81,7 @@ const char* quorate_error_message() {
 const char* quorate_error_name(int code) {
     if (code == QUORATE_OK) return "ok";
     if (code < 0 || code > QUORATE_REPLY_LOST) return "unknown";
-    // The view refers to a string literal, so data() is zero-terminated and stays valid.
+    // The view refers to a static string, so data() is zero-terminated and stays valid.
     return to_string(static_cast<quorate::ErrorCode>(code - 1)).data();
 }
 

@@ -13,6 +13,7 @@
 #include "apps/common/option_words.h"
 #include "apps/common/table_options.h"
 #include "apps/member/member_options.h"
+#include "support/enum_names.h"
 #include "tests/unit/option_samples.h"
 
 namespace quorate::apps {
@@ -81,6 +82,21 @@ TEST_F(OptionTable, NamesFollowFromTheField) {
         EXPECT_EQ(option.holds<Duration>() || option.holds<std::optional<Duration>>(),
                   option.c.ends_with("_ns"))
             << field;
+    }
+}
+
+TEST_F(OptionTable, TheChoicesOfAnEnumAreItsEnumerators) {
+    GroupSpec spec;
+    MemberOptions member;
+    for (const Option& option : option_table) {
+        const auto compare = [&]<class T>(T* /*field*/) {
+            if constexpr (std::is_enum_v<T>) {
+                const auto& names = support::enum_names<T>;
+                EXPECT_EQ(support::split_at('|', option.choices),
+                          std::vector<std::string>(names.begin(), names.end()));
+            }
+        };
+        std::visit(compare, option.field.in({&spec, &member}));
     }
 }
 

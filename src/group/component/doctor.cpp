@@ -226,16 +226,4 @@ std::vector<Finding> examine_join(const GroupSpec& spec, const MemberOptions& me
     return findings;
 }
 
-std::string_view to_string(Verdict verdict) {
-    switch (verdict) {
-        case Verdict::ok:
-            return "ok";
-        case Verdict::warning:
-            return "warning";
-        case Verdict::failed:
-            return "failed";
-    }
-    return "failed";
-}
-
 }  // namespace quorate

@@ -266,18 +266,6 @@ void Registry::on_session(std::function<void(Session)> handler) {
     impl_.on_session(std::move(handler));
 }
 
-std::string_view to_string(Session session) {
-    switch (session) {
-        case Session::lost:
-            return "lost";
-        case Session::connected:
-            return "connected";
-        case Session::suspended:
-            return "suspended";
-    }
-    return "unknown";
-}
-
 // ---- Registry::Impl ----
 
 /// Closes the backend and clears all handlers. A handler may own the view that holds it, which

@@ -1,11 +1,24 @@
 // The text utilities of src/support.
 #include <gtest/gtest.h>
 
+#include "quorate/metrics.h"
+#include "support/enum_names.h"
 #include "support/hex.h"
 #include "support/host_text.h"
 
 namespace quorate::support {
 namespace {
+
+enum class Phase : std::uint8_t { l1, line_2, neutral };
+
+TEST(EnumNames, FollowTheDeclaration) {
+    static_assert(enum_names<Phase>.size() == 3);
+    EXPECT_STREQ(enum_name(Phase::l1).data(), "l1");
+    EXPECT_STREQ(enum_name(Phase::line_2).data(), "line_2");
+    EXPECT_EQ(enum_name(static_cast<Phase>(3)), "unknown");
+    EXPECT_EQ(to_string(ErrorCode::reply_lost), "reply_lost");
+    EXPECT_EQ(to_string(DropCause::stale_leader), "stale_leader");
+}
 
 TEST(Hex, PadsToTheWidthAndNeverTruncates) {
     std::string text;
