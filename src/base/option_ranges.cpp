@@ -50,7 +50,7 @@ struct RangeCheck {
 
 std::optional<Error> check_ranges(support::OptionTarget target) {
     for (const support::Option& option : support::option_table) {
-        if (option.field.path.starts_with("spec") != (target.spec != nullptr)) continue;
+        if (option.is_of_spec() != (target.spec != nullptr)) continue;
         const std::string problem = std::visit(RangeCheck{option}, option.field.in(target));
         if (problem.empty()) continue;
         const std::string word(option.word);

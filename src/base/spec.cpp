@@ -1,8 +1,12 @@
 #include "quorate/spec.h"
 
+#include <utility>
+
 #include "base/option_ranges.h"
 #include "base/text.h"
 #include "base/voters.h"
+#include "support/enum_names.h"
+#include "support/option_table.h"
 #include "support/safe_text.h"
 
 namespace quorate {
@@ -16,16 +20,12 @@ std::string shown(Duration time) {
     return "(" + text_of(time) + ")";
 }
 
-struct NamedTime {
-    const char* option;
-    Duration time;
-};
-
 std::optional<Error> find_problem(const Timing& timing) {
-    const NamedTime ordered[] = {{"Timing::heartbeat", timing.heartbeat},
-                                 {"Timing::election_min", timing.election_min},
-                                 {"Timing::election_max", timing.election_max},
-                                 {"Timing::peer_timeout", timing.peer_timeout}};
+    const std::pair<const char*, Duration> ordered[] = {
+        {"Timing::heartbeat", timing.heartbeat},
+        {"Timing::election_min", timing.election_min},
+        {"Timing::election_max", timing.election_max},
+        {"Timing::peer_timeout", timing.peer_timeout}};
     for (std::size_t i = 1; i < std::size(ordered); ++i) {
         const auto& [smaller, small_time] = ordered[i - 1];
         const auto& [greater, great_time] = ordered[i];
@@ -37,21 +37,24 @@ std::optional<Error> find_problem(const Timing& timing) {
     return std::nullopt;
 }
 
-std::optional<Error> find_problem(Duration refound_after, const Timing& timing) {
-    if (refound_after < timing.election_max) {
-        return Error{ErrorCode::bad_argument, "GroupSpec::refound_after " + shown(refound_after) +
-                                                  " must be at least Timing::election_max " +
-                                                  shown(timing.election_max)};
+/// Returns the value of an option of `spec`. Members agree on the option if these texts are equal.
+std::string agreed_value(const support::Option& option, GroupSpec spec) {
+    if (option.c == "durable") return spec.durable ? "durable" : "volatile";
+    if (option.c == "max_voters") {
+        const std::uint32_t voters = base::exchanged_max_voters(spec);
+        return std::to_string(voters) +
+               (voters == base::exchanged_max_voters({}) ? " or the default" : "");
     }
-    return std::nullopt;
-}
-
-std::string refound_text(const std::optional<Duration>& refound_after) {
-    return refound_after ? text_of(*refound_after) : "never";
-}
-
-std::string kind_text(Kind kind) {
-    return kind == Kind::coordinated ? "coordinated" : "membership";
+    const auto text = [&]<class T>([[maybe_unused]] T* field) -> std::string {
+        if constexpr (std::is_enum_v<T>) return std::string(support::enum_name(*field));
+        if constexpr (std::is_same_v<T, bool>) return *field ? "true" : "false";
+        if constexpr (std::is_integral_v<T>) return std::to_string(*field);
+        if constexpr (std::is_same_v<T, Duration>) return text_of(*field);
+        if constexpr (std::is_same_v<T, std::optional<Duration>>)
+            return *field ? text_of(**field) : std::string(option.word);
+        return "";  // Timing, whose fields have their own rows
+    };
+    return std::visit(text, option.field.in({.spec = &spec}));
 }
 
 }  // namespace
@@ -81,43 +84,24 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                      "GroupSpec::max_voters at their defaults"};
     }
     if (auto problem = find_problem(spec.timing)) return problem;
-    if (spec.refound_after) return find_problem(*spec.refound_after, spec.timing);
+    if (spec.refound_after && *spec.refound_after < spec.timing.election_max) {
+        return Error{ErrorCode::bad_argument, "GroupSpec::refound_after " +
+                                                  shown(*spec.refound_after) +
+                                                  " must be at least Timing::election_max " +
+                                                  shown(spec.timing.election_max)};
+    }
     return std::nullopt;
 }
 
 std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupSpec& ours) {
-    struct Field {
-        const char* option;
-        std::string theirs;
-        std::string ours;
-    };
-    const auto durable_text = [](bool durable) {
-        return std::string(durable ? "durable" : "volatile");
-    };
-    const auto voters_text = [](const GroupSpec& spec) {
-        const std::uint32_t voters = base::exchanged_max_voters(spec);
-        return std::to_string(voters) +
-               (voters == base::exchanged_max_voters({}) ? " or the default" : "");
-    };
-    const Timing& t = theirs.timing;
-    const Timing& o = ours.timing;
-    const Field fields[] = {
-        {"GroupSpec::kind", kind_text(theirs.kind), kind_text(ours.kind)},
-        {"GroupSpec::size", std::to_string(theirs.size), std::to_string(ours.size)},
-        {"GroupSpec::pair", theirs.pair ? "true" : "false", ours.pair ? "true" : "false"},
-        {"GroupSpec::max_voters", voters_text(theirs), voters_text(ours)},
-        {"Timing::heartbeat", text_of(t.heartbeat), text_of(o.heartbeat)},
-        {"Timing::election_min", text_of(t.election_min), text_of(o.election_min)},
-        {"Timing::election_max", text_of(t.election_max), text_of(o.election_max)},
-        {"Timing::peer_timeout", text_of(t.peer_timeout), text_of(o.peer_timeout)},
-        {"durability (GroupSpec::durable)", durable_text(theirs.durable),
-         durable_text(ours.durable)},
-        {"GroupSpec::refound_after", refound_text(theirs.refound_after),
-         refound_text(ours.refound_after)},
-    };
-    for (const Field& field : fields) {
-        if (field.theirs == field.ours) continue;
-        return std::string(field.option) + " is " + field.theirs + ", not " + field.ours;
+    for (const support::Option& option : support::option_table) {
+        if (!option.is_of_spec()) continue;
+        const std::string their_value = agreed_value(option, theirs);
+        const std::string our_value = agreed_value(option, ours);
+        if (their_value == our_value) continue;
+        const std::string name(option.field.name);
+        return (option.c == "durable" ? "durability (" + name + ")" : name) + " is " + their_value +
+               ", not " + our_value;
     }
     return std::nullopt;
 }

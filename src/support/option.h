@@ -69,6 +69,7 @@ struct Option {
         const OptionValue value = field.in({&spec, &member});
         return (std::holds_alternative<Types*>(value) || ...);
     }
+    constexpr bool is_of_spec() const { return field.path.starts_with("spec"); }
     constexpr bool is_path() const {
         return unit == OptionUnit::directory || unit == OptionUnit::key_file ||
                unit == OptionUnit::token_file;

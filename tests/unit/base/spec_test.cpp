@@ -4,6 +4,8 @@
 
 #include <cmath>
 
+#include "support/option_table.h"
+
 namespace quorate {
 namespace {
 
@@ -93,6 +95,16 @@ TEST(GroupSpec, HasNoDifferenceThatIsNotSaid) {
     for (const GroupSpec& theirs : others) {
         EXPECT_NE(theirs, ours);
         EXPECT_TRUE(find_difference(theirs, ours));
+    }
+}
+
+TEST(GroupSpec, DiffersInEveryRowOfTheOptionTable) {
+    for (const support::Option& option : support::option_table) {
+        if (!option.is_of_spec() || option.holds<Timing>()) continue;
+        GroupSpec theirs;
+        support::store_number(option.field.in({.spec = &theirs}), 1);
+        EXPECT_PRED_FORMAT2(::testing::IsSubstring, std::string(option.field.name),
+                            find_difference(theirs, {}).value_or(""));
     }
 }
 
