@@ -19,6 +19,12 @@ bool has_wildcard_host(const std::string& endpoint) {
     return base::is_wildcard_host(base::parse_endpoint(endpoint)->host);
 }
 
+/// Returns an error that names a field of MemberOptions, and repeats its value.
+Error invalid_option(const std::string& field, const std::string& value, const std::string& valid) {
+    return {ErrorCode::bad_argument,
+            "MemberOptions::" + field + " (" + support::excerpt(value) + ") must be " + valid};
+}
+
 std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
     const auto invalid = [](const std::string& text) {
         return Error{ErrorCode::bad_argument, "MemberOptions::" + text};
@@ -65,39 +71,28 @@ std::optional<Error> find_padded_address(const MemberOptions& options) {
 
 std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
     if (auto problem = find_padded_address(options)) return problem;
-    if (!base::parse_endpoint(options.listen)) {
-        return Error{ErrorCode::bad_argument,
-                     "MemberOptions::listen (" + support::excerpt(options.listen) +
-                         ") must be tcp://HOST:PORT, with a port from 0 to 65535"};
-    }
-    if (!options.advertise.empty() && !base::is_dialable(options.advertise)) {
-        return Error{ErrorCode::bad_argument,
-                     "MemberOptions::advertise (" + support::excerpt(options.advertise) +
-                         ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
-    }
+    const std::string ports_from = "tcp://HOST:PORT, with a port from ";
+    if (!base::parse_endpoint(options.listen))
+        return invalid_option("listen", options.listen, ports_from + "0 to 65535");
+    if (!options.advertise.empty() && !base::is_dialable(options.advertise))
+        return invalid_option("advertise", options.advertise, ports_from + "1 to 65535");
     if (auto problem = find_problem_in_networks(options)) return problem;
     for (const std::string& seed : options.seeds) {
-        if (base::is_dialable(seed)) continue;
-        return Error{ErrorCode::bad_argument,
-                     "MemberOptions::seeds (" + support::excerpt(seed) +
-                         ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
+        if (!base::is_dialable(seed))
+            return invalid_option("seeds", seed, ports_from + "1 to 65535");
     }
     // A beacon is only a hint, so a member never waits for its name to be resolved.
     const auto beacon = base::parse_host_port(options.beacon);
     if (!options.beacon.empty() &&
         (!beacon || beacon->port == 0 || !support::is_numeric_host(beacon->host))) {
-        return Error{
-            ErrorCode::bad_argument,
-            "MemberOptions::beacon (" + support::excerpt(options.beacon) +
-                ") must be HOST:PORT with a numeric IP address and a port from 1 to 65535, "
-                "or off (an empty string in the API)"};
+        return invalid_option("beacon", options.beacon,
+                              "HOST:PORT with a numeric IP address and a port from 1 to 65535, "
+                              "or off (an empty string in the API)");
     }
     if (options.beacon_interface.size() > longest_interface ||
         options.beacon_interface.find('/') != std::string::npos) {
-        return Error{ErrorCode::bad_argument,
-                     "MemberOptions::beacon_interface (" +
-                         support::excerpt(options.beacon_interface) +
-                         ") must be a network interface name, as listed by `ip link`"};
+        return invalid_option("beacon_interface", options.beacon_interface,
+                              "a network interface name, as listed by `ip link`");
     }
     return std::nullopt;
 }
@@ -114,11 +109,9 @@ std::optional<Error> find_problem(const MemberOptions& options) {
             "MemberOptions::tie_breaker requires the role member: an observer or a witness "
             "never holds the lease anyway"};
     }
-    if (!options.application.empty() && !base::is_name(options.application)) {
-        return Error{ErrorCode::bad_argument, "MemberOptions::application (" +
-                                                  base::quote_for_log(options.application) +
-                                                  ") must be at most 64 printable characters"};
-    }
+    if (!options.application.empty() && !base::is_name(options.application))
+        return invalid_option("application", options.application,
+                              "at most 64 printable characters");
     if (options.clock_error && options.clock == ActionClock::group) {
         return Error{
             ErrorCode::bad_argument,

@@ -3,35 +3,19 @@
 
 namespace quorate {
 
-namespace {
-
-struct InMilliseconds {
-    int heartbeat, election_min, election_max, peer_timeout;
-};
-
-Timing timing_of(const InMilliseconds& ms) {
-    using std::chrono::milliseconds;
-    return {.heartbeat = milliseconds(ms.heartbeat),
-            .election_min = milliseconds(ms.election_min),
-            .election_max = milliseconds(ms.election_max),
-            .peer_timeout = milliseconds(ms.peer_timeout)};
-}
-
-}  // namespace
+using namespace std::chrono_literals;
 
 Timing Timing::rt() {
-    return timing_of({.heartbeat = 5, .election_min = 15, .election_max = 30, .peer_timeout = 100});
+    return {.heartbeat = 5ms, .election_min = 15ms, .election_max = 30ms, .peer_timeout = 100ms};
 }
 Timing Timing::lan() {
     return {};
 }
 Timing Timing::wan() {
-    return timing_of(
-        {.heartbeat = 250, .election_min = 1000, .election_max = 2000, .peer_timeout = 5000});
+    return {.heartbeat = 250ms, .election_min = 1s, .election_max = 2s, .peer_timeout = 5s};
 }
 Timing Timing::riaps() {
-    return timing_of(
-        {.heartbeat = 1000, .election_min = 1500, .election_max = 2000, .peer_timeout = 3000});
+    return {.heartbeat = 1s, .election_min = 1500ms, .election_max = 2s, .peer_timeout = 3s};
 }
 
 std::optional<Timing> find_timing(std::string_view profile) {
