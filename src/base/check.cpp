@@ -18,10 +18,6 @@ std::atomic<CheckHandler> handler{nullptr};
 }
 }  // namespace
 
-CheckHandler set_check_handler(CheckHandler next) {
-    return handler.exchange(next);
-}
-
 void check_failed(const char* file, int line, const char* condition, const std::string& what) {
     const std::string where = std::string(file) + ":" + std::to_string(line);
     const std::string sentence = std::string(condition) + ": " + what;
@@ -37,3 +33,7 @@ void misused(const std::string& where, const std::string& what) {
 }
 
 }  // namespace quorate::base
+
+quorate::CheckHandler quorate::set_check_handler(CheckHandler handler) {
+    return base::handler.exchange(handler);
+}

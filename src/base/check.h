@@ -4,14 +4,10 @@
 #pragma once
 
 #include <string>
-#include <string_view>
+
+#include "quorate/safety.h"
 
 namespace quorate::base {
-
-using CheckHandler = void (*)(std::string_view where, std::string_view what);
-
-/// Sets what is called before the process stops; returns the one that was set before.
-CheckHandler set_check_handler(CheckHandler handler);
 
 [[noreturn]] void check_failed(const char* file, int line, const char* condition,
                                const std::string& what);

@@ -22,8 +22,8 @@ using Clock = std::chrono::steady_clock;
 /// While it lives, an invariant that the core finds broken is a violation like any other.
 class ChecksAreViolations {
 public:
-    ChecksAreViolations() : before_(base::set_check_handler(&fail)) {}
-    ~ChecksAreViolations() { base::set_check_handler(before_); }
+    ChecksAreViolations() : before_(set_check_handler(&fail)) {}
+    ~ChecksAreViolations() { set_check_handler(before_); }
     ChecksAreViolations(const ChecksAreViolations&) = delete;
     ChecksAreViolations& operator=(const ChecksAreViolations&) = delete;
 
@@ -32,7 +32,7 @@ private:
         throw Violation{"the core's own invariant",
                         std::string(what) + " (" + std::string(where) + ")"};
     }
-    base::CheckHandler before_;
+    CheckHandler before_;
 };
 
 class Explorer {

@@ -31,7 +31,7 @@ std::string joined(const Lines& lines) {
 
 }  // namespace
 
-World::World() : earlier_handler_(base::set_check_handler(stop_member)) {
+World::World() : earlier_handler_(set_check_handler(stop_member)) {
     forget_all();
 }
 
@@ -54,7 +54,7 @@ void World::forget_all() {
 }
 
 World::~World() {
-    base::set_check_handler(earlier_handler_);
+    set_check_handler(earlier_handler_);
 }
 
 Node& World::node(MemberId id) {

@@ -157,7 +157,7 @@ private:
     Nanos now_{};
     std::uint64_t numbered_ = 0;
     Invariants invariants_;
-    base::CheckHandler earlier_handler_;
+    CheckHandler earlier_handler_;
 };
 
 }  // namespace quorate::scenarios

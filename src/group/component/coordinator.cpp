@@ -4,30 +4,25 @@
 #include <climits>
 #include <filesystem>
 
-#include "base/check.h"
 #include "base/endpoint.h"
 #include "base/text.h"
 #include "group/component/coordinator_impl.h"
 #include "group/component/deployment.h"
 #include "group/thread/group_thread.h"
 #include "io/machine_refusals.h"
-#include "quorate/safety.h"
 #include "support/option_table.h"
 
 namespace quorate {
 
 namespace {
 
-std::optional<Error> find_problem_in_component(const std::string& name) {
-    if (base::is_name(name)) return std::nullopt;
-    return Error{ErrorCode::bad_argument,
-                 "CoordinatorOptions::component must be 1 to 64 printable characters"};
-}
-
 std::optional<Error> find_problem_in_join(const std::string& component, const std::string& type,
                                           const std::string& instance, const GroupSpec& spec,
                                           const MemberOptions& options) {
-    if (auto problem = find_problem_in_component(component)) return problem;
+    if (!base::is_name(component)) {
+        return Error{ErrorCode::bad_argument,
+                     "CoordinatorOptions::component must be 1 to 64 printable characters"};
+    }
     for (const std::string& part : {type, instance}) {
         if (auto problem = find_problem_in_name(part)) return problem;
     }
@@ -337,10 +332,6 @@ HostClock Coordinator::host_clock() const {
 int Coordinator::descriptor() const {
     impl_->platform().check_descriptor();
     return impl_->in_child() ? -1 : impl_->descriptor();
-}
-
-CheckHandler set_check_handler(CheckHandler handler) {
-    return base::set_check_handler(handler);
 }
 
 }  // namespace quorate

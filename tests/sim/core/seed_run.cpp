@@ -74,7 +74,7 @@ std::string Verdict::describe() const {
 Verdict run_seed(std::uint64_t seed, const RunOptions& options) {
     Verdict verdict;
     verdict.seed = seed;
-    const base::CheckHandler before = base::set_check_handler(on_check);
+    const CheckHandler before = set_check_handler(on_check);
     SeedRun run(seed, options, verdict.totals);
     try {
         run.run();
@@ -83,7 +83,7 @@ Verdict run_seed(std::uint64_t seed, const RunOptions& options) {
     } catch (const std::exception& error) {
         verdict.broken = RuleBroken{"no exception leaves the library", error.what()};
     }
-    base::set_check_handler(before);
+    set_check_handler(before);
     verdict.at = run.now();
     verdict.totals.seeds = 1;
     verdict.totals.failed = verdict.ok() ? 0 : 1;

@@ -211,7 +211,7 @@ namespace {
 /// Runs `phases`, and records a broken rule in `verdict`.
 template <class Phases>
 void judge_phases(Phases& phases, Verdict& verdict) {
-    const base::CheckHandler before = base::set_check_handler(on_check);
+    const CheckHandler before = set_check_handler(on_check);
     try {
         phases.run();
     } catch (const RuleBroken& broken) {
@@ -219,7 +219,7 @@ void judge_phases(Phases& phases, Verdict& verdict) {
     } catch (const std::exception& error) {
         verdict.broken = RuleBroken{"no exception leaves the library", error.what()};
     }
-    base::set_check_handler(before);
+    set_check_handler(before);
 }
 
 /// Runs `phases`, and records their outcome and cost in `verdict`.
