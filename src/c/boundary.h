@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -105,12 +106,16 @@ inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uin
 /// all zero. Throws in every other case.
 void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
 
-/// Checks `given.struct_size`, and returns `given`. If a release adds fields to a struct, extend
-/// this function to accept the earlier sizes too, and to zero the missing fields.
+/// Checks `given.struct_size`, and returns a copy of `given`. `first_size` is the struct's size in
+/// the releases before it grew. The fields that such a caller lacks are zero.
 template <class T>
-const T& sized(const T& given) {
-    if (given.struct_size != sizeof(T)) check_later_struct(&given, given.struct_size, sizeof(T));
-    return given;
+T sized(const T& given, std::size_t first_size) {
+    if (given.struct_size != sizeof(T) && given.struct_size != first_size)
+        check_later_struct(&given, given.struct_size, sizeof(T));
+    if (given.struct_size >= sizeof(T)) return given;
+    T complete{};
+    std::memcpy(&complete, &given, first_size);
+    return complete;
 }
 
 }  // namespace quorate::c

@@ -2,7 +2,6 @@
 #include "quorate/recipes/budget.h"
 
 #include <cstddef>
-#include <cstring>
 
 #include "c/boundary.h"
 #include "c/events.h"
@@ -21,14 +20,8 @@ std::uint32_t count_in_range(const char* name, std::int64_t value) {
 }
 
 BudgetOptions budget_options(const quorate_budget_options& stated) {
-    constexpr std::size_t first_size = offsetof(quorate_budget_options, priority);
     constexpr std::size_t max_branches = 1024;  // a larger count is probably uninitialised
-    quorate_budget_options given{};
-    if (stated.struct_size == first_size) {
-        std::memcpy(&given, &stated, first_size);
-    } else {
-        given = sized(stated);
-    }
+    const auto given = sized(stated, offsetof(quorate_budget_options, priority));
     BudgetOptions options{
         .total = given.total,
         .floor = given.floor,

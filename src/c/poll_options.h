@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstring>
 #include <type_traits>
 
 #include "c/boundary.h"
@@ -15,13 +14,7 @@ template <class Options>
 Options poll_options(const quorate_poll_options* pointer) {
     Options options;
     if (pointer == nullptr) return options;
-    quorate_poll_options given{};
-    constexpr std::size_t size_without_voters = offsetof(quorate_poll_options, voters);
-    if (pointer->struct_size == size_without_voters) {
-        std::memcpy(&given, pointer, size_without_voters);
-    } else {
-        given = sized(*pointer);
-    }
+    const auto given = sized(*pointer, offsetof(quorate_poll_options, voters));
     if (given.voter_count > 0) {
         constexpr std::size_t max_voters = 2048;
         in_range("voter_count", static_cast<std::int64_t>(given.voter_count), max_voters);

@@ -1,6 +1,5 @@
 // Implements the C functions of Replicated.
 #include <cstddef>
-#include <cstring>
 #include <stdexcept>
 
 #include "c/boundary.h"
@@ -63,15 +62,6 @@ private:
 
 namespace {
 
-/// Returns a copy of `given`, which may end before the fields that version 0.4.0 has added.
-quorate_machine complete_machine(const quorate_machine& given) {
-    constexpr std::size_t first_size = offsetof(quorate_machine, rollback_version);
-    if (given.struct_size != first_size) return sized(given);
-    quorate_machine complete{};
-    std::memcpy(&complete, &given, first_size);
-    return complete;
-}
-
 ReplicatedOptions replicated_options(const quorate_machine& given) {
     ReplicatedOptions options;
     if (given.snapshot_after_bytes != 0) {
@@ -120,7 +110,8 @@ int quorate_replica_create(quorate_group* group, const char* name, const quorate
     return guarded(__func__, [&]() -> int {
         output(replica);
         auto created = std::make_unique<quorate_replica>(
-            cpp(group), required(name, "name"), complete_machine(*required(machine, "machine")),
+            cpp(group), required(name, "name"),
+            sized(*required(machine, "machine"), offsetof(quorate_machine, rollback_version)),
             context);
         if (const auto problem = created->replicated.problem()) return fail(*problem);
         *replica = created.release();
