@@ -183,8 +183,8 @@ public:
     Request set_ready(bool ready, std::string reason, Completion done);
     // Any thread may call these four. `command.data` is a consensus::AddressedCommand.
     Request submit(io::SendOrdered command, Completion done);
-    Request propose(std::string machine, std::string_view command, const VoteOptions& options,
-                    Completion done);
+    Request start_poll(std::string machine, std::string_view topic, VoteOptions options,
+                       Completion done, VoteCallback on_result = {});
     Request sync_replica(std::shared_ptr<const group::MachineReplica> replica, Completion done);
     void wake_worker();
     // These three belong to the component's thread.

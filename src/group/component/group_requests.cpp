@@ -12,15 +12,20 @@ namespace quorate {
 
 namespace {
 
-constexpr Duration longest_wait = std::chrono::hours(24);
-constexpr Duration shortest_wait = std::chrono::milliseconds(1);
-
 std::optional<Error> find_problem_in_topic(std::string_view topic) {
     constexpr std::size_t longest = group::OutstandingRequests::max_news_topic_bytes;
     if (topic.size() <= longest && topic.find('\0') == topic.npos) return std::nullopt;
     return Error{ErrorCode::bad_argument,
                  "invalid topic of " + std::to_string(topic.size()) +
                      " bytes: expected at most 1024 bytes and no zero byte"};
+}
+
+std::optional<Error> find_problem_in_timeout(const char* of, Duration timeout) {
+    if (timeout >= std::chrono::milliseconds(1) && timeout <= std::chrono::hours(24))
+        return std::nullopt;
+    return Error{ErrorCode::bad_argument, std::string("invalid ") + of + " timeout " +
+                                              base::in_milliseconds(timeout) +
+                                              " ms: expected 1 ms to 24 h"};
 }
 
 std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout,
@@ -31,12 +36,7 @@ std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeo
                      std::string(what) + " of " + std::to_string(topic.size()) +
                          " bytes exceeds the limit of " + std::to_string(longest) + " bytes"};
     }
-    if (timeout < shortest_wait || timeout > longest_wait) {
-        return Error{ErrorCode::bad_argument, "invalid vote timeout " +
-                                                  base::in_milliseconds(timeout) +
-                                                  " ms: expected 1 ms to 24 h"};
-    }
-    return std::nullopt;
+    return find_problem_in_timeout("vote", timeout);
 }
 
 /// Sorts `voters`, and returns an error if they are no valid value of VoteOptions::voters.
@@ -289,11 +289,7 @@ Request Group::reply(ByteArgument data, Completion done) {
 }
 
 Request Group::ask(MemberId member, ByteArgument question, Duration timeout, Completion done) {
-    if (timeout < shortest_wait || timeout > longest_wait) {
-        return Error{ErrorCode::bad_argument, "invalid question timeout " +
-                                                  base::in_milliseconds(timeout) +
-                                                  " ms: expected 1 ms to 24 h"};
-    }
+    if (auto problem = find_problem_in_timeout("question", timeout)) return *problem;
     if (!member) return no_member();
     return impl().issue(io::Ask{0, member, question.take(), timeout}, std::move(done));
 }
@@ -339,14 +335,8 @@ Request Group::set_property(std::string name, std::string value, Completion done
 
 Request Group::request_vote(ByteArgument topic, VoteOptions options, Completion done,
                             VoteCallback on_result) {
-    if (auto problem = find_problem_in_vote(topic.view(), options.timeout)) return *problem;
-    if (auto problem = sort_and_check(options.voters)) return *problem;
-    io::StartPoll poll{.topic = {},
-                       .kind = options.kind,
-                       .timeout = options.timeout,
-                       .min_yes = options.min_yes,
-                       .voters = std::move(options.voters)};
-    return impl().issue(std::move(poll), std::move(done), topic.view(), std::move(on_result));
+    return impl().start_poll({}, topic.view(), std::move(options), std::move(done),
+                             std::move(on_result));
 }
 
 Request Group::send_vote(PollId poll, bool yes, Completion done) {
@@ -465,18 +455,18 @@ Request Group::Impl::submit(io::SendOrdered command, Completion done) {
     return issue(std::move(command), std::move(done));
 }
 
-Request Group::Impl::propose(std::string machine, std::string_view command,
-                             const VoteOptions& options, Completion done) {
-    if (auto problem = find_problem_in_vote(command, options.timeout, "proposed command"))
-        return *problem;
+Request Group::Impl::start_poll(std::string machine, std::string_view topic, VoteOptions options,
+                                Completion done, VoteCallback on_result) {
+    const char* const what = machine.empty() ? "topic" : "proposed command";
+    if (auto problem = find_problem_in_vote(topic, options.timeout, what)) return *problem;
+    if (auto problem = sort_and_check(options.voters)) return *problem;
     io::StartPoll poll{.topic = {},
                        .kind = options.kind,
                        .timeout = options.timeout,
                        .min_yes = options.min_yes,
                        .machine = std::move(machine),
-                       .voters = options.voters};
-    if (auto problem = sort_and_check(poll.voters)) return *problem;
-    return issue(std::move(poll), std::move(done), command);
+                       .voters = std::move(options.voters)};
+    return issue(std::move(poll), std::move(done), topic, std::move(on_result));
 }
 
 Request Group::Impl::sync_replica(std::shared_ptr<const group::MachineReplica> replica,

@@ -30,12 +30,17 @@ public:
     group::MachineReplica& replica() { return *replica_; }
     bool is_current() const { return link_->get() != nullptr && replica_->is_current(); }
 
-    /// Returns `issue(group)`, or an error if the group is gone or the replica was rejected.
+    static Error moved_from() {
+        return {ErrorCode::bad_argument, "this Replicated has been moved from"};
+    }
+    /// Returns `issue(group)`, or an error if `impl` is null, the replica was rejected or the group
+    /// is gone.
     template <class Issue>
-    Request request(Issue&& issue) {
-        if (rejection_) return *rejection_;
-        Group::Impl* const group = link_->get();
-        if (group == nullptr) return link_->error();
+    static Request request(const Impl* impl, Issue&& issue) {
+        if (impl == nullptr) return moved_from();
+        if (impl->rejection_) return *impl->rejection_;
+        Group::Impl* const group = impl->link_->get();
+        if (group == nullptr) return impl->link_->error();
         return issue(*group);
     }
 
@@ -67,10 +72,10 @@ public:
                      .start = std::move(*start)},
                     std::move(done));
     }
-    Request propose(Group::Impl& group, std::string_view command, const VoteOptions& options,
+    Request propose(Group::Impl& group, std::string_view command, VoteOptions options,
                     Completion done) {
         if (auto refusal = check_accepts_commands()) return std::move(*refusal);
-        return group.propose(replica_->name(), command, options, std::move(done));
+        return group.start_poll(replica_->name(), command, std::move(options), std::move(done));
     }
     Request remove(Group::Impl& group, Completion done) {
         // If this replica's machine was already removed, a new machine may have taken its name. To
@@ -119,12 +124,6 @@ private:
     const std::optional<Error> rejection_;  ///< the reason if an argument was invalid
 };
 
-namespace {
-Error moved_replicated() {
-    return {ErrorCode::bad_argument, "this Replicated has been moved from"};
-}
-}  // namespace
-
 Replicated::Replicated(Group& group, std::string name, StateMachine& machine,
                        ReplicatedOptions options)
     : impl_(std::make_unique<Impl>(group.impl(), std::move(name), machine, options)) {}
@@ -133,23 +132,20 @@ Replicated& Replicated::operator=(Replicated&&) noexcept = default;
 Replicated::~Replicated() = default;
 
 Request Replicated::submit(ByteArgument command, Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request([&](Group::Impl& group) {
+    return Impl::request(impl_.get(), [&](Group::Impl& group) {
         return impl_->submit(group, command.view(), false, std::move(done));
     });
 }
 
 Request Replicated::submit_as_leader(ByteArgument command, Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request([&](Group::Impl& group) {
+    return Impl::request(impl_.get(), [&](Group::Impl& group) {
         return impl_->submit(group, command.view(), true, std::move(done));
     });
 }
 
 Request Replicated::submit_once(std::string source, std::uint64_t sequence, std::string command,
                                 Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request([&](Group::Impl& group) {
+    return Impl::request(impl_.get(), [&](Group::Impl& group) {
         return impl_->submit_once(group, {source, sequence, command}, std::move(done));
     });
 }
@@ -159,27 +155,24 @@ std::uint64_t Replicated::last_sequence(std::string_view source) const {
 }
 
 Request Replicated::propose(std::string command, VoteOptions options, Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request([&](Group::Impl& group) {
-        return impl_->propose(group, command, options, std::move(done));
+    return Impl::request(impl_.get(), [&](Group::Impl& group) {
+        return impl_->propose(group, command, std::move(options), std::move(done));
     });
 }
 
 Request Replicated::retry(RequestId request, Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request(
-        [&](Group::Impl& group) { return group.retry(request, std::move(done)); });
+    return Impl::request(impl_.get(),
+                         [&](Group::Impl& group) { return group.retry(request, std::move(done)); });
 }
 
 Request Replicated::sync(Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request([&](Group::Impl& group) { return impl_->sync(group, std::move(done)); });
+    return Impl::request(impl_.get(),
+                         [&](Group::Impl& group) { return impl_->sync(group, std::move(done)); });
 }
 
 Request Replicated::remove(Completion done) {
-    if (!impl_) return moved_replicated();
-    return impl_->request(
-        [&](Group::Impl& group) { return impl_->remove(group, std::move(done)); });
+    return Impl::request(impl_.get(),
+                         [&](Group::Impl& group) { return impl_->remove(group, std::move(done)); });
 }
 
 std::uint32_t Replicated::common_version() const {
@@ -196,7 +189,7 @@ bool Replicated::is_current() const {
 }
 
 std::optional<Error> Replicated::problem() const {
-    return impl_ ? impl_->replica().problem() : moved_replicated();
+    return impl_ ? impl_->replica().problem() : Impl::moved_from();
 }
 
 void Replicated::on_current(std::function<void(bool)> handler) {
