@@ -1,7 +1,5 @@
 #include "group/thread/background_thread.h"
 
-#include <semaphore.h>
-
 #include <list>
 #include <mutex>
 #include <system_error>
@@ -16,10 +14,7 @@
 namespace quorate::group {
 
 struct BackgroundThread::Queue {
-    explicit Queue(Task callback) : after_task(std::move(callback)) { sem_init(&posted, 0, 0); }
-    ~Queue() { sem_destroy(&posted); }
-    Queue(const Queue&) = delete;
-    Queue& operator=(const Queue&) = delete;
+    explicit Queue(Task callback) : after_task(std::move(callback)) {}
 
     /// Moves `task` into the queue. Returns false, and leaves it, if there is no thread.
     bool push(Task& task) {
@@ -32,7 +27,7 @@ struct BackgroundThread::Queue {
             return false;
         }
         tasks.push_back(std::move(task));
-        sem_post(&posted);
+        changed.notify();
         return true;
     }
 
@@ -49,9 +44,8 @@ struct BackgroundThread::Queue {
 
     /// Blocks until there is a task. Returns an empty one once the queue is stopped and empty.
     Task pop() {
-        while (sem_wait(&posted) != 0) {
-        }
-        const std::lock_guard lock(mutex);
+        std::unique_lock lock(mutex);
+        changed.wait(lock, [this] { return is_stopped || !tasks.empty(); });
         if (tasks.empty()) return nullptr;
         Task task = std::move(tasks.front());
         tasks.pop_front();
@@ -60,8 +54,8 @@ struct BackgroundThread::Queue {
 
     const Task after_task;
     const io::ForkWatch fork;
-    sem_t posted{};  ///< counts the tasks, and the stop
     io::Mutex mutex;
+    io::Signal changed;
     std::list<Task> tasks;
     bool is_stopped = false;
     io::Thread thread;
@@ -75,7 +69,7 @@ BackgroundThread::~BackgroundThread() {
         const std::lock_guard lock(queue_->mutex);
         queue_->is_stopped = true;
     }
-    sem_post(&queue_->posted);
+    queue_->changed.notify();
     queue_->thread.join();
 }
 

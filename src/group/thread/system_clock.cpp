@@ -119,7 +119,7 @@ base::Nanos read_action_clock(ActionClock clock) {
     return read(CLOCK_MONOTONIC);
 }
 
-std::optional<base::Nanos> action_clock_error(ActionClock clock) {
+std::optional<base::Nanos> SystemClock::error_bound(ActionClock clock) {
     if (clock == ActionClock::group) return std::nullopt;        // the group's to say: ActionTime
     if (clock == ActionClock::monotonic) return base::Nanos(0);  // one host's is one clock
     static KeptBound kept;

@@ -64,9 +64,6 @@ using io::read_monotonic;
 
 /// What moments of actions are read on; the group's own clock: ActionTime.
 base::Nanos read_action_clock(ActionClock clock);
-/// The kernel's word on it (KeptBound); nothing where that is no bound, or where nobody has
-/// told the kernel how far TAI is from UTC.
-std::optional<base::Nanos> action_clock_error(ActionClock clock);
 
 class SystemClock final : public io::Clock {
 public:
@@ -76,9 +73,9 @@ public:
     base::Nanos raw() override { return read_raw(); }
     base::Nanos realtime() override;
     base::Nanos action_time(ActionClock clock) override { return read_action_clock(clock); }
-    std::optional<base::Nanos> error_bound(ActionClock clock) override {
-        return action_clock_error(clock);
-    }
+    /// The kernel's word on it (KeptBound); nothing where that is no bound, or where nobody has
+    /// told the kernel how far TAI is from UTC.
+    std::optional<base::Nanos> error_bound(ActionClock clock) override;
     bool is_synchronised(ActionClock clock) override;
     bool is_filtered() override;
 };
