@@ -28,9 +28,9 @@ struct Finding {
                         ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys, udp, paths, also_advertise,
                         ///< trust, size, voters
     Verdict verdict = Verdict::ok;
-    std::string what;    ///< what was found
-    std::string why;     ///< why it matters; empty when ok
-    std::string advice;  ///< what to do; empty when ok
+    std::string what;         ///< what was found
+    std::string why = {};     ///< why it matters; empty when ok
+    std::string advice = {};  ///< what to do; empty when ok
 };
 
 struct ExaminationOptions {

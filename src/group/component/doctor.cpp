@@ -52,27 +52,25 @@ std::string kernels_own_clock(const std::filesystem::path& clocks) {
 Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
     if (member.clock == ActionClock::group) {
         return {"clock", Verdict::ok,
-                "timed actions use the group's own clock, so no time service is needed", "", ""};
+                "timed actions use the group's own clock, so no time service is needed"};
     }
     if (member.clock == ActionClock::monotonic) {
         return {"clock", Verdict::ok,
-                "timed actions use CLOCK_MONOTONIC, which all members on one host share", "", ""};
+                "timed actions use CLOCK_MONOTONIC, which all members on one host share"};
     }
     if (const auto bound = KeptBound().of(kernel)) {
         return {"clock", Verdict::ok,
                 "the clock is synchronised; the kernel reports a maximum error of " +
-                    std::to_string(bound->count() / 1000) + " us",
-                "", ""};
+                    std::to_string(bound->count() / 1000) + " us"};
     }
     if (member.clock_error) {
-        return {"clock", Verdict::ok, "timed actions use the configured bound on the clock's error",
-                "", ""};
+        return {"clock", Verdict::ok,
+                "timed actions use the configured bound on the clock's error"};
     }
     if (kernel.is_synchronised()) {
         return {"clock", Verdict::ok,
                 "the clock is synchronised; the kernel reports no error bound, so timed actions "
-                "use the measured agreement between the members",
-                "", ""};
+                "use the measured agreement between the members"};
     }
     return {
         "clock", Verdict::warning, "the kernel reports that the clock is unsynchronised",
@@ -87,11 +85,11 @@ Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) 
     // No suspension is as short; less is only that the clocks were not read at one moment.
     constexpr base::Nanos shortest = std::chrono::milliseconds(1);
     if (word_in(sys / "power/state").empty()) {
-        return {"suspension", Verdict::ok, "this machine cannot be suspended", "", ""};
+        return {"suspension", Verdict::ok, "this machine cannot be suspended"};
     }
     if (slept >= shortest) {
         return {"suspension", Verdict::ok,
-                "the kernel counts suspended time, as an earlier suspend showed", "", ""};
+                "the kernel counts suspended time, as an earlier suspend showed"};
     }
     const std::string suspended = word_in(sys / "power/suspend_stats/success");
     const bool was_suspended = !suspended.empty() && suspended != "0";
@@ -99,7 +97,7 @@ Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) 
     const std::string measures = was_suspended ? "" : kernels_own_clock(sys / "class/rtc");
     if (!measures.empty()) {
         return {"suspension", Verdict::ok,
-                "the kernel measures suspended time with the hardware clock " + measures, "", ""};
+                "the kernel measures suspended time with the hardware clock " + measures};
     }
     return {"suspension", Verdict::warning,
             was_suspended
@@ -116,7 +114,7 @@ Finding examine_descriptors() {
     const rlimit limit = limit_of(RLIMIT_NOFILE);
     const std::string what = "the file descriptor limit is " + text_of(limit.rlim_cur) +
                              " (hard limit " + text_of(limit.rlim_max) + ")";
-    if (limit.rlim_max >= few_descriptors) return {"descriptors", Verdict::ok, what, "", ""};
+    if (limit.rlim_max >= few_descriptors) return {"descriptors", Verdict::ok, what};
     return {"descriptors", Verdict::warning, what,
             "A member needs two file descriptors for each peer.",
             "Raise the hard limit (ulimit -Hn, LimitNOFILE=) for groups of hundreds of members."};
@@ -146,13 +144,12 @@ Finding examine_scheduling(const RealTime& wanted) {
     }
     const ThreadOptions nothing;
     if (wanted.group != nothing || wanted.action != nothing) {
-        return {"real_time", Verdict::ok, "the requested thread scheduling is permitted", "", ""};
+        return {"real_time", Verdict::ok, "the requested thread scheduling is permitted"};
     }
     const bool could = try_scheduling({.policy = Scheduling::fifo, .priority = 1}, "group").ok();
     return {"real_time", Verdict::ok,
             std::string("real-time scheduling is not requested; it would ") +
-                (could ? "" : "not ") + "be permitted",
-            "", ""};
+                (could ? "" : "not ") + "be permitted"};
 }
 
 Finding examine_memory(const MemberOptions& member) {
@@ -173,8 +170,7 @@ Finding examine_memory(const MemberOptions& member) {
     }
     return {"memory", Verdict::ok,
             "this process's memory limits are high enough for a member" +
-                (lowered.empty() ? "" : "; " + lowered),
-            "", ""};
+                (lowered.empty() ? "" : "; " + lowered)};
 }
 
 }  // namespace quorate::group
