@@ -8,12 +8,6 @@
 
 namespace quorate::apps {
 
-namespace {
-
-constexpr std::uint64_t longest_ms = std::uint64_t{365} * 24 * 3600 * 1000;
-
-}  // namespace
-
 void refuse(const std::string& option, const std::string& what) {
     throw Unusable{"--" + option + " " + what};
 }
@@ -33,8 +27,9 @@ std::uint64_t number_in(const Values& values, const std::string& option, std::ui
     return *number;
 }
 
-Duration milliseconds_in(const Values& values, const std::string& option) {
-    return std::chrono::milliseconds(number_in(values, option, 1, longest_ms));
+Duration milliseconds_in(const Values& values, const std::string& option, std::uint64_t low,
+                         std::uint64_t high) {
+    return std::chrono::milliseconds(number_in(values, option, low, high));
 }
 
 std::vector<std::string> choices_of(const std::string& option) {

@@ -21,6 +21,8 @@ struct Values {
     bool is_given(const std::string& option) const {
         return has(option) && !map[option].defaulted();
     }
+    /// Returns the value of a switch, or false if the subcommand lacks it.
+    bool is_on(const std::string& option) const { return has(option) && map[option].as<bool>(); }
     std::string text(const std::string& option) const { return map[option].as<std::string>(); }
 };
 
@@ -32,8 +34,9 @@ void refuse_problem(const std::optional<Error>& problem);
 /// Returns the value of `option`, which must be an integer from `low` to `high`.
 std::uint64_t number_in(const Values& values, const std::string& option, std::uint64_t low,
                         std::uint64_t high);
-/// Returns the value of `option`, which must be a duration in milliseconds, from 1 ms to one year.
-Duration milliseconds_in(const Values& values, const std::string& option);
+/// Like number_in(), for a duration in milliseconds. The default range is 1 ms to one year.
+Duration milliseconds_in(const Values& values, const std::string& option, std::uint64_t low = 1,
+                         std::uint64_t high = std::uint64_t{365} * 24 * 3600 * 1000);
 /// Returns the values that `option` accepts, or an empty list if it has no fixed set of values.
 std::vector<std::string> choices_of(const std::string& option);
 /// Returns the value of `option`, which must be in choices_of(option).

@@ -47,7 +47,7 @@ std::string add_member_config(po::variables_map& map) {
     const bool has_seeds = line.has("seed");
     for (const char* option : {"seed", "beacon", "beacon-interface"}) copy(option);
     // A probe must never report on another member in place of the configured one.
-    const bool is_probe = map.count("ready") > 0 && map["ready"].as<bool>();
+    const bool is_probe = line.is_on("ready");
     const std::string own = has_seeds && !is_probe ? "" : own_address(Values{file});
     if (own.empty() && is_probe) {
         throw Unusable{

@@ -124,11 +124,6 @@ std::vector<std::string> take_words(Arguments& arguments,
     return words;
 }
 
-Duration milliseconds_in(const po::variables_map& map, const std::string& option,
-                         std::uint64_t least) {
-    return std::chrono::milliseconds(number_in({map}, option, least, longest_timeout_ms));
-}
-
 struct OptionOfSome {
     const char* option;
     std::vector<std::string> words;  ///< of `registry`, that look at it
@@ -150,8 +145,7 @@ const std::vector<OptionOfSome>& options_of_some() {
 void refuse_what_does_not_fit(const po::variables_map& map, const std::string& word) {
     const bool recursive = word == "rm" && map["recursive"].as<bool>();
     for (const auto& [option, words] : options_of_some()) {
-        const po::variable_value& value = map[option];
-        if (value.empty() || value.defaulted()) continue;
+        if (!Values{map}.is_given(option)) continue;
         const bool with_that = recursive && option != std::string_view("recursive");
         const std::string wanted = with_that ? "rm --recursive" : word;
         if (std::find(words.begin(), words.end(), wanted) != words.end()) continue;
@@ -201,17 +195,6 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
         options.version = static_cast<std::int64_t>(number_in({map}, "version", 0, 4'294'967'295));
 }
 
-void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {
-    GroupSpec unused;
-    MemberOptions member;
-    take_table_options({map}, unused, member);
-    inspector.beacon = member.beacon;
-    inspector.beacon_interface = member.beacon_interface;
-    inspector.seeds = member.seeds;
-    inspector.security = member.security;
-    inspector.search_time = milliseconds_in(map, "search-ms", 1);
-}
-
 /// One member is asked: it is named, or looked for.
 void check_whom_to_ask(const po::variables_map& map) {
     if (map.count("connect") == 0) {
@@ -222,29 +205,41 @@ void check_whom_to_ask(const po::variables_map& map) {
             "configuration file with --config"};
     }
     for (const std::string option : {"beacon", "beacon-interface", "seed", "search-ms"}) {
-        if (map[option].empty() || map[option].defaulted()) continue;
+        if (!Values{map}.is_given(option)) continue;
         throw Unusable{"--" + option +
                        " is a discovery option and cannot be combined with --connect"};
     }
 }
 
 InspectCommandOptions check_any(const po::variables_map& map) {
+    const Values values{map};
+    const auto time_in = [&](const char* option, std::uint64_t least = 1) {
+        return milliseconds_in(values, option, least, longest_timeout_ms);
+    };
+    GroupSpec unused;
+    MemberOptions member;
+    take_table_options(values, unused, member);
     InspectCommandOptions options;
-    if (map.count("connect") > 0) options.inspector.endpoint = map["connect"].as<std::string>();
-    if (map.count("listen") > 0) options.inspector.listen = map["listen"].as<std::string>();
-    if (map.count("group") > 0) options.inspector.group = map["group"].as<std::string>();
-    take_where_to_look(map, options.inspector);
-    options.inspector.timeout = milliseconds_in(map, "timeout-ms", 1);
-    if (map.count("interval-ms") > 0) options.interval = milliseconds_in(map, "interval-ms", 50);
-    options.json = map.count("json") > 0 && map["json"].as<bool>();
-    if (map.count("output") > 0) check_registry(map, options);
-    if (map.count("wait-ms") > 0) options.wait = milliseconds_in(map, "wait-ms", 1);
-    options.absent = map.count("absent") > 0 && map["absent"].as<bool>();
-    options.inspector.stale = map.count("stale") > 0 && map["stale"].as<bool>();
-    options.ready = map.count("ready") > 0 && map["ready"].as<bool>();
-    if (map.count("to") > 0) {
-        options.to = map["to"].as<std::string>();
-        if (options.to.empty()) throw Unusable{"--to must not be empty: expected a member's name"};
+    InspectorOptions& inspector = options.inspector;
+    if (values.has("connect")) inspector.endpoint = values.text("connect");
+    if (values.has("listen")) inspector.listen = values.text("listen");
+    if (values.has("group")) inspector.group = values.text("group");
+    inspector.beacon = member.beacon;
+    inspector.beacon_interface = member.beacon_interface;
+    inspector.seeds = member.seeds;
+    inspector.security = member.security;
+    inspector.search_time = time_in("search-ms");
+    inspector.timeout = time_in("timeout-ms");
+    inspector.stale = values.is_on("stale");
+    if (values.has("interval-ms")) options.interval = time_in("interval-ms", 50);
+    options.json = values.is_on("json");
+    if (values.has("output")) check_registry(map, options);
+    if (values.has("wait-ms")) options.wait = time_in("wait-ms");
+    options.absent = values.is_on("absent");
+    options.ready = values.is_on("ready");
+    if (values.has("to")) {
+        options.to = values.text("to");
+        if (options.to.empty()) refuse("to", "must not be empty: expected a member's name");
     }
     return options;
 }
@@ -306,21 +301,19 @@ InspectCommandOptions check_page(const po::variables_map& map) {
 std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
     const std::string& name, const Arguments& arguments) {
     const po::options_description described = inspect_options(name).together();
-    if (name == "groups")
-        return parse_options<InspectCommandOptions>(arguments, described, check_groups);
-    if (name == "page")
-        return parse_options<InspectCommandOptions>(arguments, described, check_page);
-    if (name == "continue-alone")
-        return parse_options<InspectCommandOptions>(arguments, described, check_continue_alone);
-    if (name == "watch")
-        return parse_options<InspectCommandOptions>(arguments, described, check_watch);
-    if (name != "registry" && name != "maintenance")
-        return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
-    const std::vector<std::string> words = take_words(options, described);
-    if (const auto problem = find_password_option(options)) return BadUsage{*problem};
+    std::vector<std::string> words;
+    if (name == "registry" || name == "maintenance") {
+        words = take_words(options, described);
+        if (const auto problem = find_password_option(options)) return BadUsage{*problem};
+    }
     const auto check_all = [&](const po::variables_map& map) {
+        if (name == "groups") return check_groups(map);
+        if (name == "page") return check_page(map);
+        if (name == "continue-alone") return check_continue_alone(map);
+        if (name == "watch") return check_watch(map);
         if (name == "maintenance") return check_maintenance(map, words);
+        if (name != "registry") return check(map);
         if (!words.empty() && words.front() == "copy") return check_copy(map, words);
         InspectCommandOptions checked = check(map);
         if (const auto problem = find_problem_in(words)) throw Unusable{*problem};
