@@ -1,4 +1,4 @@
-"""Selects the C++ functions to bind. Overloads that would have the same signature in Python become one function."""
+"""Selects the C++ functions to bind, and numbers their overloads."""
 
 from __future__ import annotations
 
@@ -41,11 +41,10 @@ def calls_of(scope: Scope) -> dict[str, list[Call]]:
     functions = list(scope.functions)
     if scope.name in table.PLAIN and all(each.returns for each in functions):
         functions.insert(0, Function(scope.name, "", [], ""))
-    by_name: dict[str, dict[str, Function]] = {}
+    by_name: dict[str, list[Function]] = {}
     for function in functions:
-        shape = repr([each.type for each in function.parameters])
-        by_name.setdefault(function.name, {}).setdefault(shape, function)
+        by_name.setdefault(function.name, []).append(function)
     return {
-        name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all.values(), 1)]
+        name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all, 1)]
         for name, all in by_name.items()
     }
