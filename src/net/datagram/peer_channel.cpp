@@ -95,8 +95,6 @@ void PeerChannel::send_offer(bool with_book) {
 
 void PeerChannel::monitor() {
     channel_.monitor(host_.now);
-    // Only a frame after the datagrams have stopped shows that UDP is blocked. A stalled peer sends
-    // neither, although its kernel keeps the connection open.
     if (channel_.is_up()) heard_stream_at_ = base::long_ago;
     if (!channel_.is_up() && is_open() && stream_->waiting() == 0 &&
         host_.now >= streamed_at_ + stream_keepalive) {

@@ -67,7 +67,8 @@ public:
     /// Returns whether, since the last call, the channel has recovered from an outage that was long
     /// enough for TCP to back off its retransmissions. A redial may then be faster than waiting.
     bool take_restored() { return std::exchange(is_restored_, false); }
-    /// Returns whether the peer has recently sent anything over TCP.
+    /// Returns whether a TCP frame has recently arrived while datagrams were down. Only that shows
+    /// that UDP is blocked: a stalled peer sends neither, although its connection stays open.
     bool hears_stream() const;
 
     // ---- input ----
@@ -84,7 +85,7 @@ public:
     /// renew_offer(). The rejected offer may have come from an older connection that the peer still
     /// uses. Offers on that connection are acceptable now that the newer one has closed.
     void connection_closed(io::ConnectionId connection);
-    void heard_stream() { heard_stream_at_ = host_.now; }
+    void heard_stream() { heard_stream_at_ = channel_.is_up() ? base::long_ago : host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or
     /// the channel is not set up, ignores the datagram and returns true.
     bool receive(std::uint64_t key_id, std::span<char> datagram);

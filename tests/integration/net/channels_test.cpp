@@ -226,6 +226,20 @@ TEST(Channels, ReportAStalledPeerAsDownInsteadOfBlamingUdp) {
     EXPECT_FALSE(blames_udp);
 }
 
+TEST(Channels, DoNotBlameUdpIfAPeerStallsRightAfterATcpFrame) {
+    Node anna(with_channels()), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    ASSERT_TRUE(bert.send(anna.endpoint(), std::string(100'000, 'x')));
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return !anna.frames.empty(); }));
+    // The path goes down between two calls of monitor().
+    const auto state = [&] { return anna.transport->paths(bert.endpoint()).front().state; };
+    ASSERT_TRUE(eventually({&anna}, [&] {
+        anna.send(bert.endpoint(), "are you there");
+        return state() != PathState::up;
+    }));
+    EXPECT_NE(state(), PathState::tcp_only);
+}
+
 TEST(Channels, ResumeWithANewProcessAtTheSameEndpoint) {
     Node anna(with_channels());
     std::string endpoint = "tcp://127.0.0.1:0";
