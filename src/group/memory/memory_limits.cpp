@@ -90,7 +90,7 @@ struct MemoryLimit {
     /// includes the threads that the member starts later.
     std::uint64_t stacks_of(const MemberOptions& member) const {
         const std::uint64_t full = member.data_dir.empty() ? 2 : 3;  // worker, actions, disk
-        // Four threads have small stacks: libzmq's, the beacon's, KeyWatch's and AddressWatch's.
+        // Four threads have small stacks: libzmq's, the beacon's and those of two Refreshers.
         const std::uint64_t small = 4;
         return full * full_stack + small * io::stack_bytes(io::Stack::small);
     }

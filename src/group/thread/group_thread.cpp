@@ -57,6 +57,7 @@ net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     net::TcpOptions options;
     options.ports = &shared.ports;
     options.addresses = &shared.addresses;
+    options.keys = &shared.keys;
     options.group = loop.group;
     options.security = member.security;
     options.security.trust_network = loop.trusts_network;
@@ -97,11 +98,8 @@ public:
         scheduling_ = options.member.real_time.group;
         leave_timeout_ = std::min(options.member.leave_timeout, base::never / 4);
         if (auto checked = check_real_time(options.member.real_time); !checked) return checked;
-        auto key_watch = shared.key_watch.get(options.member.security);
-        if (!key_watch) return key_watch.error();
-        auto opened =
-            net::TcpTransport::open(network_options(options, shared),
-                                    shared.beacons.connect(options), std::move(*key_watch));
+        auto opened = net::TcpTransport::open(network_options(options, shared),
+                                              shared.beacons.connect(options));
         if (!opened) return opened.error();
         transport_ = std::move(*opened);
         // A smaller group has no quorum without this member, so an error serves the operator better

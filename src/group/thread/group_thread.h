@@ -24,9 +24,8 @@
 #include "group/thread/platform.h"
 #include "group/thread/published.h"
 #include "io/thread.h"
-#include "net/addresses/address_watch.h"
+#include "net/addresses/refresher.h"
 #include "net/beacon/beacon_station.h"
-#include "net/security/key_watch.h"
 #include "net/transport/shared_port.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
@@ -44,30 +43,13 @@ private:
     std::map<net::BeaconPlace, std::weak_ptr<net::BeaconStation>> stations_;
 };
 
-/// Who looks at the keys of a coordinator's groups: one for all that have some. One thread, the
-/// component's.
-class SharedKeyWatch {
-public:
-    /// Null where there are no keys. It lasts as long as a group has it.
-    Result<std::shared_ptr<net::KeyWatch>> get(const Security& security) {
-        if (!security.enabled()) return std::shared_ptr<net::KeyWatch>();
-        if (auto watch = watch_.lock()) return watch;
-        auto opened = net::KeyWatch::open();
-        if (opened) watch_ = *opened;
-        return opened;
-    }
-
-private:
-    std::weak_ptr<net::KeyWatch> watch_;
-};
-
 /// The resources that one coordinator's groups share. Only one join uses them at a time.
 struct Shared {
     std::unique_ptr<InprocContext> inproc = {};  ///< from the first group on
-    SharedKeyWatch key_watch;
+    net::Refresher keys{net::Refresher::Subject::keys};
     SharedBeacons beacons;
     net::SharedPorts ports;
-    net::SharedAddressWatch addresses;
+    net::Refresher addresses{net::Refresher::Subject::addresses};
     std::string lowered_bounds = {};  ///< from fit_memory(), for the next worker to log
     LogSink default_log = {};         ///< from the first group without a sink on
 };

@@ -28,11 +28,12 @@ OwnEndpoint::OwnEndpoint(const std::string& wildcard, PeerLocationHints surround
       endpoint_(std::move(chosen)),
       address_(address_in(endpoint_)) {}
 
-bool OwnEndpoint::refresh(const std::vector<Interface>& all) {
+bool OwnEndpoint::refresh() {
+    const std::vector<Interface> all = interfaces();
     const SelectedAddress selected = choose_own_address(surroundings_, v6_);
     const auto routed = numeric_address({selected.host, port_});
     auto present = assigned_addresses();
-    if (!routed || !present) return false;
+    if (all.empty() || !routed || !present) return false;
     floating_.update(std::move(*present), io::read_monotonic());
     Seen seen;
     seen.floating = floating_;

@@ -13,7 +13,7 @@
 // If neither a seed nor a route shows which of several networks the peers are on, the beacon runs
 // on all of them, and the member chooses the network on which it hears the group.
 //
-//   own.refresh(interfaces());                                     // on the AddressWatch's thread
+//   own.refresh();                                              // on a Refresher's thread
 //   if (const auto change = own.follow(now, is_reached_at)) …   // in each worker iteration
 #pragma once
 
@@ -28,18 +28,18 @@
 #include "io/mutex.h"
 #include "net/addresses/advertised.h"
 #include "net/addresses/interfaces.h"
+#include "net/addresses/refresher.h"
 
 namespace quorate::net {
 
-class OwnEndpoint {
+class OwnEndpoint final : public Refreshed {
 public:
     /// `wildcard` is the bound endpoint. `chosen` is the endpoint that is advertised at first.
     OwnEndpoint(const std::string& wildcard, PeerLocationHints surroundings, std::string chosen);
 
-    /// Queries the kernel and stores the result for follow(). `all` lists the host's current
-    /// interfaces. Returns false if the caller must call again soon, even if nothing changes.
-    /// Allocates; only one thread may call it.
-    bool refresh(const std::vector<Interface>& all);
+    /// Queries the kernel and stores the result for follow(). Returns false if the query failed, or
+    /// a floating address is waiting out FloatingAddresses::replacement_delay. Allocates.
+    bool refresh() override;
 
     // ---- called on the worker thread ----
     const std::string& get() const { return endpoint_; }

@@ -1,7 +1,7 @@
 // The authorized public keys: the *.pub files of a directory, and the read-only keys in its
 // subdirectory `readers` (docs/how-to/security.md).
 //
-// key_watch.h calls refresh() once a second. It rereads every file, which costs less than a
+// WatchedKeys calls refresh() once a second. It rereads every file, which costs less than a
 // millisecond per hundred files. Unlike modification times or inotify, this works on every file
 // system, however the files are replaced. All other functions are thread-safe. keys() takes a lock,
 // so a real-time thread calls it only when generation() has changed.

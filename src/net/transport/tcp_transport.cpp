@@ -8,11 +8,12 @@
 
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
-#include "net/addresses/address_watch.h"
 #include "net/addresses/interfaces.h"
+#include "net/addresses/own_endpoint.h"
 #include "net/addresses/resolver.h"
 #include "net/datagram/peer_channels.h"
 #include "net/security/curve.h"
+#include "net/security/watched_keys.h"
 #include "net/transport/poller.h"
 #include "net/transport/prober.h"
 #include "net/transport/reverse_connection.h"
@@ -61,7 +62,7 @@ public:
     void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames);
 
     const std::unique_ptr<Curve> curve_;  ///< null: everything in clear
-    std::shared_ptr<KeyWatch> key_watch_;
+    std::shared_ptr<Refresher::Thread> key_watch_;
     std::shared_ptr<WatchedKeys> watched_keys_;  ///< null likewise
     std::optional<AccountGate> gate_;
     Resolver resolver_;
@@ -73,7 +74,7 @@ public:
     BeaconLine beacon_;
     std::string advertised_;
     std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
-    std::shared_ptr<AddressWatch> address_watch_;
+    std::shared_ptr<Refresher::Thread> address_watch_;
     Poller poller_;
 
 private:
@@ -187,8 +188,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
 }
 
 Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& options,
-                                                         BeaconLine beacon,
-                                                         std::shared_ptr<KeyWatch> key_watch) {
+                                                         BeaconLine beacon) {
     const std::string user = "listening on " + options.listen;
     if (auto left = io::try_descriptors(first_descriptors, user); !left) return left.error();
     std::unique_ptr<Curve> curve;
@@ -196,11 +196,6 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
         auto opened = Curve::open(options.security);
         if (!opened) return opened.error();
         curve = std::move(*opened);
-    }
-    if (curve && !key_watch) {
-        auto watch = KeyWatch::open();
-        if (!watch) return watch.error();
-        key_watch = std::move(*watch);
     }
     auto impl = std::make_unique<Impl>(options, std::move(curve), std::move(beacon));
     const Curve* keys = impl->curve_.get();
@@ -212,8 +207,11 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
                                    options.dscp);
     if (!bound) return bound.error();
     if (keys != nullptr) {
-        impl->key_watch_ = std::move(key_watch);
-        impl->watched_keys_ = impl->key_watch_->add(keys->shared_ring());
+        impl->watched_keys_ = std::make_shared<WatchedKeys>(keys->shared_ring());
+        Refresher unshared(Refresher::Subject::keys);
+        auto watch = (options.keys != nullptr ? *options.keys : unshared).add(impl->watched_keys_);
+        if (!watch) return watch.error();
+        impl->key_watch_ = std::move(*watch);
     } else if (options.accounts) {
         if (!impl->inbox_.use_gate(impl->gate_.emplace(*options.accounts)))
             return io::no_descriptors(user);
@@ -236,7 +234,7 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     const bool may_move = options.addresses != nullptr && options.also_advertise.empty();
     if (may_move && where && is_wildcard(where->host)) {
         impl->own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, impl->advertised_);
-        auto watch = options.addresses->watch(impl->own_);
+        auto watch = options.addresses->add(impl->own_);
         if (!watch) return watch.error();
         impl->address_watch_ = std::move(*watch);
     }

@@ -29,15 +29,14 @@
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/addresses/advertised.h"
+#include "net/addresses/refresher.h"
 #include "net/beacon/beacon_station.h"
 #include "net/security/account_gate.h"
-#include "net/security/key_watch.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
 
 namespace quorate::net {
 
-class SharedAddressWatch;
 class SharedPorts;
 
 struct TcpOptions {
@@ -52,7 +51,8 @@ struct TcpOptions {
     SharedPorts* ports = nullptr;  ///< where `group` may share its port with others; null: nowhere
     std::string group = {};
     /// By which endpoint() follows what a wildcard stands for (own_endpoint.h); null: it stays.
-    SharedAddressWatch* addresses = nullptr;
+    Refresher* addresses = nullptr;
+    Refresher* keys = nullptr;  ///< rereads the authorized keys; null: a thread of its own does
     /// Sends short frames as datagrams to peers that do the same (channel/channel.h).
     bool channels = false;
     std::vector<std::string> also_advertise = {};  ///< needs `channels`
@@ -65,12 +65,10 @@ struct TcpOptions {
 
 class TcpTransport final : public io::Transport {
 public:
-    /// `key_watch`: others may use it too; null: one of its own, if it has keys. Errors:
-    /// cannot_bind; bad_argument for addresses that are none, and keys that can't be read;
+    /// Errors: cannot_bind; bad_argument for addresses that are none, and keys that can't be read;
     /// not_permitted: no descriptors are left.
     static Result<std::unique_ptr<TcpTransport>> open(const TcpOptions& options,
-                                                      BeaconLine beacon = {},
-                                                      std::shared_ptr<KeyWatch> key_watch = {});
+                                                      BeaconLine beacon = {});
     ~TcpTransport() override;
 
     bool send(const std::string& endpoint, io::OutgoingFrame frame) override;

@@ -37,8 +37,7 @@ TEST(SeveralTransports, APortIsReusableRightAfterItsTransportIsDestroyed) {
 TEST(SeveralTransports, EachTransportUsesItsOwnAuthorizedKeys) {
     KeyBox home;
     KeyBox abroad;
-    const auto watch = KeyWatch::open();
-    ASSERT_TRUE(watch);
+    Refresher shared(Refresher::Subject::keys);
     const KeyPair keys_of_ann = home.make();
     const KeyPair keys_of_eve = abroad.make();
     const KeyPair keys_of_bob = home.make();
@@ -47,9 +46,10 @@ TEST(SeveralTransports, EachTransportUsesItsOwnAuthorizedKeys) {
     home.let_in("eve", keys_of_eve);  // bob trusts eve, but eve does not trust bob
     Node ann;
     Node eve;
-    for (auto& [node, options] : {std::pair(&ann, home.options(keys_of_ann)),
-                                  std::pair(&eve, abroad.options(keys_of_eve))}) {
-        auto opened = TcpTransport::open(options, {}, *watch);
+    for (auto [node, options] : {std::pair(&ann, home.options(keys_of_ann)),
+                                 std::pair(&eve, abroad.options(keys_of_eve))}) {
+        options.keys = &shared;
+        auto opened = TcpTransport::open(options);
         ASSERT_TRUE(opened);
         node->transport = std::move(*opened);
     }
