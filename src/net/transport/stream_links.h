@@ -124,7 +124,7 @@ public:
     void expedite_dial(const std::string& endpoint, base::Nanos now);
     /// These two functions implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);
-    std::span<const io::MeasuredPath> paths(const std::string& endpoint);
+    std::span<const io::MeasuredPath> paths(const std::string& endpoint) const;
 
     // ---- CURVE keys ----
     /// Records an unverified hint that the peer at `endpoint` holds `key`.
@@ -226,7 +226,7 @@ private:
     LinkLimits limits_;
     Resolver& resolver_;
     PeerChannels* channels_ = nullptr;
-    std::array<io::MeasuredPath, channel::max_paths> reported_;  ///< the result of paths()
+    mutable std::array<io::MeasuredPath, channel::max_paths> reported_;  ///< the result of paths()
     std::vector<AssignedAddress> sources_;
     const Curve* const curve_;
     AccountGate* gate_ = nullptr;

@@ -132,7 +132,7 @@ void StreamLinks::monitor(const std::string& endpoint) {
     if (link->peer != nullptr) link->peer->monitor();
 }
 
-std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint) {
+std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
     if (found == links_.end()) return {};
     const Link& link = found->second;

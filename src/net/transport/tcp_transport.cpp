@@ -9,16 +9,6 @@
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
 #include "net/addresses/interfaces.h"
-#include "net/addresses/own_endpoint.h"
-#include "net/addresses/resolver.h"
-#include "net/datagram/peer_channels.h"
-#include "net/security/curve.h"
-#include "net/security/watched_keys.h"
-#include "net/transport/poller.h"
-#include "net/transport/prober.h"
-#include "net/transport/reverse_connection.h"
-#include "net/transport/stream_inbox.h"
-#include "net/transport/stream_links.h"
 
 namespace quorate::net {
 
@@ -44,53 +34,19 @@ std::vector<AssignedAddress> find_assigned(const std::vector<std::string>& endpo
 
 }  // namespace
 
-class TcpTransport::Impl {
-public:
-    Impl(const TcpOptions& options, std::unique_ptr<Curve> curve, BeaconLine beacon)
-        : curve_(std::move(curve)),
-          prober_(resolver_, options.dscp),
-          links_({.link_messages = options.link_messages,
-                  .link_bytes = options.link_bytes,
-                  .frame_bytes = options.frame_bytes,
-                  .redial_after = options.redial_after,
-                  .dscp = options.dscp},
-                 resolver_, curve_.get()),
-          beacon_(std::move(beacon)) {}
+TcpTransport::TcpTransport(const TcpOptions& options, std::unique_ptr<Curve> curve,
+                           BeaconLine beacon)
+    : curve_(std::move(curve)),
+      prober_(resolver_, options.dscp),
+      links_({.link_messages = options.link_messages,
+              .link_bytes = options.link_bytes,
+              .frame_bytes = options.frame_bytes,
+              .redial_after = options.redial_after,
+              .dscp = options.dscp},
+             resolver_, curve_.get()),
+      beacon_(std::move(beacon)) {}
 
-    Result<> open_channels(const TcpOptions& options);
-    bool wait(base::Nanos timeout, std::span<const int> others);
-    void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames);
-
-    const std::unique_ptr<Curve> curve_;  ///< null: everything in clear
-    std::shared_ptr<Refresher::Thread> key_watch_;
-    std::shared_ptr<WatchedKeys> watched_keys_;  ///< null likewise
-    std::optional<AccountGate> gate_;
-    Resolver resolver_;
-    Prober prober_;
-    StreamLinks links_;
-    StreamInbox inbox_;
-    std::unique_ptr<PeerChannels> channels_;  ///< null without TcpOptions::channels
-    std::string datagram_problem_;
-    BeaconLine beacon_;
-    std::string advertised_;
-    std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
-    std::shared_ptr<Refresher::Thread> address_watch_;
-    Poller poller_;
-
-private:
-    /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
-    /// in.
-    enum Place : std::size_t { names, datagrams, packets, first_other };
-    void gather(std::span<const int> others, base::Nanos now);
-    void follow_address();
-    bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
-
-    std::vector<pollfd> fds_;
-    std::vector<io::TransportEvent> from_streams_;  ///< scratch space for collect()
-    io::ConnectionId newest_polled_ = 0;
-};
-
-Result<> TcpTransport::Impl::open_channels(const TcpOptions& options) {
+Result<> TcpTransport::open_channels(const TcpOptions& options) {
     if (sodium_init() < 0) return Error{ErrorCode::internal, "cannot initialize libsodium"};
     std::vector<std::string> further;
     for (const std::string& given : options.also_advertise) {
@@ -122,7 +78,7 @@ Result<> TcpTransport::Impl::open_channels(const TcpOptions& options) {
     return Done{};
 }
 
-void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
+void TcpTransport::gather(std::span<const int> others, base::Nanos now) {
     fds_.clear();
     fds_.push_back({resolver_.wake_fd(), POLLIN, 0});
     fds_.push_back({beacon_.fd(), POLLIN, 0});
@@ -137,7 +93,7 @@ void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
     if (std::exchange(newest_polled_, inbox_.newest()) != inbox_.newest()) poller_.reset();
 }
 
-bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) {
+bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
     base::Nanos now = io::read_monotonic();
     const base::Nanos end = timeout >= base::never - now ? base::never : now + timeout;
     while (true) {
@@ -153,7 +109,7 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
     }
 }
 
-void TcpTransport::Impl::follow_address() {
+void TcpTransport::follow_address() {
     const base::Nanos now = io::read_monotonic();
     own_->hear_at(beacon_.heard_at());
     const auto change =
@@ -166,7 +122,7 @@ void TcpTransport::Impl::follow_address() {
     for (const SocketAddress& each : change->abandoned) links_.redial_connections_from(each, now);
 }
 
-void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
+void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
     if (own_) follow_address();
     if (found(names) && resolver_.collect()) links_.names_resolved();
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
@@ -189,158 +145,67 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
 
 Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& options,
                                                          BeaconLine beacon) {
-    const std::string user = "listening on " + options.listen;
-    if (auto left = io::try_descriptors(first_descriptors, user); !left) return left.error();
+    if (auto left = io::try_descriptors(first_descriptors, "listening on " + options.listen); !left)
+        return left.error();
     std::unique_ptr<Curve> curve;
     if (options.security.enabled()) {
         auto opened = Curve::open(options.security);
         if (!opened) return opened.error();
         curve = std::move(*opened);
     }
-    auto impl = std::make_unique<Impl>(options, std::move(curve), std::move(beacon));
-    const Curve* keys = impl->curve_.get();
+    std::unique_ptr<TcpTransport> opened(
+        new TcpTransport(options, std::move(curve), std::move(beacon)));
+    if (auto started = opened->start(options); !started) return started.error();
+    return opened;
+}
+
+Result<> TcpTransport::start(const TcpOptions& options) {
     auto share = options.ports == nullptr ? std::unique_ptr<PortShare>()
                                           : options.ports->share(options.listen, options.group,
                                                                  options.security, options.dscp);
     if (!share) return share.error();
-    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share),
-                                   options.dscp);
+    auto bound = inbox_.open(options.listen, options.frame_bytes, curve_.get(), std::move(*share),
+                             options.dscp);
     if (!bound) return bound.error();
-    if (keys != nullptr) {
-        impl->watched_keys_ = std::make_shared<WatchedKeys>(keys->shared_ring());
+    if (curve_) {
+        watched_keys_ = std::make_shared<WatchedKeys>(curve_->shared_ring());
         Refresher unshared(Refresher::Subject::keys);
-        auto watch = (options.keys != nullptr ? *options.keys : unshared).add(impl->watched_keys_);
+        auto watch = (options.keys != nullptr ? *options.keys : unshared).add(watched_keys_);
         if (!watch) return watch.error();
-        impl->key_watch_ = std::move(*watch);
+        key_watch_ = std::move(*watch);
     } else if (options.accounts) {
-        if (!impl->inbox_.use_gate(impl->gate_.emplace(*options.accounts)))
-            return io::no_descriptors(user);
-        impl->links_.use_gate(*impl->gate_);
+        if (!inbox_.use_gate(gate_.emplace(*options.accounts)))
+            return io::no_descriptors("listening on " + options.listen);
+        links_.use_gate(*gate_);
     }
     auto advertised =
-        choose_advertised(impl->inbox_.bound_endpoint(), options.advertise, options.surroundings);
+        choose_advertised(inbox_.bound_endpoint(), options.advertise, options.surroundings);
     if (!advertised) return advertised.error();
-    impl->advertised_ = std::move(*advertised);
+    advertised_ = std::move(*advertised);
     std::vector<std::string> endpoints = options.also_advertise;
-    endpoints.insert(endpoints.begin(), impl->advertised_);
-    impl->links_.set_sources(find_assigned(endpoints));
+    endpoints.insert(endpoints.begin(), advertised_);
+    links_.set_sources(find_assigned(endpoints));
     if (options.channels) {
-        if (auto opened = impl->open_channels(options); !opened) return opened.error();
+        if (auto opened = open_channels(options); !opened) return opened.error();
     }
     const std::string& told =
-        options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
+        options.advertise.empty() ? inbox_.bound_endpoint() : options.advertise;
     const auto where = base::parse_endpoint(told);
     // With further networks, the member keeps its identity when the first one fails.
     const bool may_move = options.addresses != nullptr && options.also_advertise.empty();
     if (may_move && where && is_wildcard(where->host)) {
-        impl->own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, impl->advertised_);
-        auto watch = options.addresses->add(impl->own_);
+        own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, advertised_);
+        auto watch = options.addresses->add(own_);
         if (!watch) return watch.error();
-        impl->address_watch_ = std::move(*watch);
+        address_watch_ = std::move(*watch);
     }
-    return std::unique_ptr<TcpTransport>(new TcpTransport(std::move(impl)));
-}
-
-TcpTransport::TcpTransport(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-TcpTransport::~TcpTransport() = default;
-
-bool TcpTransport::send(const std::string& endpoint, io::OutgoingFrame frame) {
-    return impl_->links_.send(endpoint, std::move(frame));
-}
-
-bool TcpTransport::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
-    return impl_->links_.send_ahead(endpoint, std::move(frame));
-}
-
-bool TcpTransport::stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
-    return impl_->links_.send_ahead(endpoint, std::move(frame), false);
-}
-
-bool TcpTransport::is_held_up(const std::string& endpoint) const {
-    return impl_->links_.is_held_up(endpoint);
-}
-
-bool TcpTransport::may_be_held_up(const std::string& endpoint) const {
-    return impl_->links_.may_be_held_up(endpoint);
-}
-
-void TcpTransport::flush() {
-    impl_->links_.flush();
-}
-
-void TcpTransport::close(const std::string& endpoint) {
-    impl_->links_.close(endpoint);
-}
-
-void TcpTransport::close_others(const std::function<bool(const std::string&)>& keeps) {
-    impl_->links_.close_others(keeps);
+    return Done{};
 }
 
 void TcpTransport::probe(const std::string& endpoint) {
     std::span<const std::string> further;
-    if (impl_->channels_) further = impl_->channels_->further_endpoints_of(endpoint);
-    impl_->prober_.probe(endpoint, io::read_monotonic(), further, impl_->links_.sources());
-}
-
-void TcpTransport::monitor(const std::string& endpoint) {
-    impl_->links_.monitor(endpoint);
-}
-
-std::span<const io::MeasuredPath> TcpTransport::paths(const std::string& endpoint) const {
-    return impl_->links_.paths(endpoint);
-}
-
-std::string_view TcpTransport::datagram_problem() const {
-    return impl_->datagram_problem_;
-}
-
-std::uint64_t TcpTransport::datagram_send_errors() const {
-    return impl_->channels_ ? impl_->channels_->send_errors() : 0;
-}
-
-void TcpTransport::report_no_progress() {
-    if (impl_->channels_) impl_->channels_->report_no_progress();
-}
-
-void TcpTransport::set_heartbeat(base::Nanos heartbeat) {
-    if (impl_->channels_) impl_->channels_->set_heartbeat(heartbeat);
-}
-
-void TcpTransport::announce(Payload datagram) {
-    impl_->beacon_.announce(datagram.view());
-}
-
-const std::string& TcpTransport::endpoint() const {
-    return impl_->advertised_;
-}
-
-base::PublicKey TcpTransport::key() const {
-    return impl_->curve_ ? impl_->curve_->public_key() : base::PublicKey();
-}
-
-bool TcpTransport::lets_in(const base::PublicKey& key) const {
-    return impl_->links_.lets_in(key);
-}
-
-void TcpTransport::learn_key(const std::string& endpoint, const base::PublicKey& key) {
-    impl_->links_.learn_key(endpoint, key);
-}
-
-bool TcpTransport::send_to_reader(const std::string& endpoint, const base::PublicKey& key,
-                                  io::OutgoingFrame frame) {
-    return impl_->links_.send_to_reader(endpoint, key, std::move(frame));
-}
-
-std::string TcpTransport::key_file(const base::PublicKey& key) const {
-    return impl_->links_.key_file(key);
-}
-
-std::uint64_t TcpTransport::keys_digest() const {
-    return impl_->curve_ ? impl_->curve_->ring().digest() : 0;
-}
-
-std::string TcpTransport::source_of(io::ConnectionId connection) const {
-    return impl_->inbox_.source_of(connection);
+    if (channels_) further = channels_->further_endpoints_of(endpoint);
+    prober_.probe(endpoint, io::read_monotonic(), further, links_.sources());
 }
 
 bool TcpTransport::is_own(const std::string& source) const {
@@ -352,46 +217,13 @@ bool TcpTransport::is_own(const std::string& source) const {
     return !host.empty() && (is_loopback(host) || std::ranges::any_of(interfaces(), has_host));
 }
 
-bool TcpTransport::no_key_fits(const std::string& endpoint) const {
-    return impl_->links_.no_key_fits(endpoint);
-}
-
-bool TcpTransport::knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) {
-    return impl_->links_.knock(endpoint, key, frame);
-}
-
 void TcpTransport::offer_way_back(const std::string& endpoint, const std::string& group) {
-    impl_->links_.offer_way_back(
-        endpoint, Payload(ReverseConnectionOffer{group, impl_->advertised_}.frame()));
-}
-
-bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
-    return impl_->wait(timeout, others);
-}
-
-base::Nanos TcpTransport::slept() const {
-    return impl_->poller_.slept();
-}
-
-void TcpTransport::set_redial_after(base::Nanos time) {
-    impl_->links_.set_redial_after(time);
-}
-
-void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
-    impl_->collect(out, max_frames);
-}
-
-void TcpTransport::close_all(std::chrono::milliseconds linger) {
-    impl_->links_.close_all(linger);
-}
-
-std::string TcpTransport::beacon_problem() const {
-    return impl_->beacon_.problem();
+    links_.offer_way_back(endpoint, Payload(ReverseConnectionOffer{group, advertised_}.frame()));
 }
 
 io::UnseenDrops TcpTransport::dropped() const {
-    io::UnseenDrops dropped = impl_->inbox_.dropped();
-    if (impl_->channels_) dropped.garbage += impl_->channels_->invalid();
+    io::UnseenDrops dropped = inbox_.dropped();
+    if (channels_) dropped.garbage += channels_->invalid();
     return dropped;
 }
 

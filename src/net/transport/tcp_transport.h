@@ -29,15 +29,19 @@
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/addresses/advertised.h"
-#include "net/addresses/refresher.h"
+#include "net/addresses/own_endpoint.h"
 #include "net/beacon/beacon_station.h"
+#include "net/datagram/peer_channels.h"
 #include "net/security/account_gate.h"
+#include "net/security/watched_keys.h"
+#include "net/transport/poller.h"
+#include "net/transport/prober.h"
+#include "net/transport/stream_inbox.h"
+#include "net/transport/stream_links.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
 
 namespace quorate::net {
-
-class SharedPorts;
 
 struct TcpOptions {
     std::string listen = "tcp://127.0.0.1:0";  ///< port 0 picks one
@@ -69,38 +73,65 @@ public:
     /// not_permitted: no descriptors are left.
     static Result<std::unique_ptr<TcpTransport>> open(const TcpOptions& options,
                                                       BeaconLine beacon = {});
-    ~TcpTransport() override;
 
-    bool send(const std::string& endpoint, io::OutgoingFrame frame) override;
-    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
-    bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
-    bool is_held_up(const std::string& endpoint) const override;
-    bool may_be_held_up(const std::string& endpoint) const override;
-    void flush() override;
-    void close(const std::string& endpoint) override;
-    void close_others(const std::function<bool(const std::string&)>& keeps) override;
+    bool send(const std::string& endpoint, io::OutgoingFrame frame) override {
+        return links_.send(endpoint, std::move(frame));
+    }
+    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override {
+        return links_.send_ahead(endpoint, std::move(frame));
+    }
+    bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) override {
+        return links_.send_ahead(endpoint, std::move(frame), false);
+    }
+    bool is_held_up(const std::string& endpoint) const override {
+        return links_.is_held_up(endpoint);
+    }
+    bool may_be_held_up(const std::string& endpoint) const override {
+        return links_.may_be_held_up(endpoint);
+    }
+    void flush() override { links_.flush(); }
+    void close(const std::string& endpoint) override { links_.close(endpoint); }
+    void close_others(const std::function<bool(const std::string&)>& keeps) override {
+        links_.close_others(keeps);
+    }
     void probe(const std::string& endpoint) override;
-    void announce(Payload datagram) override;
-    const std::string& endpoint() const override;
-    void monitor(const std::string& endpoint) override;
-    void report_no_progress() override;
-    std::span<const io::MeasuredPath> paths(const std::string& endpoint) const override;
-    std::string_view datagram_problem() const override;
-    std::uint64_t datagram_send_errors() const override;
-    base::PublicKey key() const override;
-    bool lets_in(const base::PublicKey& key) const override;
-    void learn_key(const std::string& endpoint, const base::PublicKey& key) override;
+    void announce(Payload datagram) override { beacon_.announce(datagram.view()); }
+    const std::string& endpoint() const override { return advertised_; }
+    void monitor(const std::string& endpoint) override { links_.monitor(endpoint); }
+    void report_no_progress() override {
+        if (channels_) channels_->report_no_progress();
+    }
+    std::span<const io::MeasuredPath> paths(const std::string& endpoint) const override {
+        return links_.paths(endpoint);
+    }
+    std::string_view datagram_problem() const override { return datagram_problem_; }
+    std::uint64_t datagram_send_errors() const override {
+        return channels_ ? channels_->send_errors() : 0;
+    }
+    base::PublicKey key() const override {
+        return curve_ ? curve_->public_key() : base::PublicKey();
+    }
+    bool lets_in(const base::PublicKey& key) const override { return links_.lets_in(key); }
+    void learn_key(const std::string& endpoint, const base::PublicKey& key) override {
+        links_.learn_key(endpoint, key);
+    }
     bool send_to_reader(const std::string& endpoint, const base::PublicKey& key,
-                        io::OutgoingFrame frame) override;
-    std::string key_file(const base::PublicKey& key) const override;
-    std::uint64_t keys_digest() const override;
-    std::string source_of(io::ConnectionId connection) const override;
+                        io::OutgoingFrame frame) override {
+        return links_.send_to_reader(endpoint, key, std::move(frame));
+    }
+    std::string key_file(const base::PublicKey& key) const override { return links_.key_file(key); }
+    std::uint64_t keys_digest() const override { return curve_ ? curve_->ring().digest() : 0; }
+    std::string source_of(io::ConnectionId connection) const override {
+        return inbox_.source_of(connection);
+    }
     bool is_own(const std::string& source) const override;
-    bool knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) override;
+    bool knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) override {
+        return links_.knock(endpoint, key, frame);
+    }
 
     /// Somebody listens at `endpoint`, to which something was sent, and has none of the keys that
     /// are let in here.
-    bool no_key_fits(const std::string& endpoint) const;
+    bool no_key_fits(const std::string& endpoint) const { return links_.no_key_fits(endpoint); }
 
     /// For who waits for a frame of `group` at `endpoint`, to which something was sent: lets it
     /// come though this side can't be dialled (reverse_connection.h).
@@ -112,26 +143,54 @@ public:
     /// read. A number that stays in `others` must not be closed and reused between two calls.
     bool wait(base::Nanos timeout, std::span<const int> others = {});
     /// In all wait()s so far. The rest of their time went into what was sent.
-    base::Nanos slept() const;
+    base::Nanos slept() const { return poller_.slept(); }
     /// Replaces TcpOptions::redial_after, for the dials from now on.
-    void set_redial_after(base::Nanos time);
+    void set_redial_after(base::Nanos time) { links_.set_redial_after(time); }
     /// Scales the channels' timers to the group's heartbeat interval.
-    void set_heartbeat(base::Nanos heartbeat);
+    void set_heartbeat(base::Nanos heartbeat) {
+        if (channels_) channels_->set_heartbeat(heartbeat);
+    }
     /// Appends what the last wait() found, at most `max_frames` frames (what remains makes the next
     /// wait() return at once, so a flood doesn't keep the caller from its timers). Never blocks.
     void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024);
 
     /// Leaving: closes all links. Blocks until what waits on them is sent, for up to `linger`.
-    void close_all(std::chrono::milliseconds linger);
+    void close_all(std::chrono::milliseconds linger) { links_.close_all(linger); }
 
     /// Why the beacon doesn't work, as a sentence; empty while it does, or is off.
-    std::string beacon_problem() const override;
+    std::string beacon_problem() const override { return beacon_.problem(); }
     io::UnseenDrops dropped() const override;
 
 private:
-    class Impl;
-    explicit TcpTransport(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
+    /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
+    /// in.
+    enum Place : std::size_t { names, datagrams, packets, first_other };
+
+    TcpTransport(const TcpOptions& options, std::unique_ptr<Curve> curve, BeaconLine beacon);
+    Result<> start(const TcpOptions& options);
+    Result<> open_channels(const TcpOptions& options);
+    void gather(std::span<const int> others, base::Nanos now);
+    void follow_address();
+    bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
+
+    const std::unique_ptr<Curve> curve_;  ///< null: everything in clear
+    std::shared_ptr<Refresher::Thread> key_watch_;
+    std::shared_ptr<WatchedKeys> watched_keys_;  ///< null likewise
+    std::optional<AccountGate> gate_;
+    Resolver resolver_;
+    Prober prober_;
+    StreamLinks links_;
+    StreamInbox inbox_;
+    std::unique_ptr<PeerChannels> channels_;  ///< null without TcpOptions::channels
+    std::string datagram_problem_;
+    BeaconLine beacon_;
+    std::string advertised_;
+    std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
+    std::shared_ptr<Refresher::Thread> address_watch_;
+    Poller poller_;
+    std::vector<pollfd> fds_;
+    std::vector<io::TransportEvent> from_streams_;  ///< scratch space for collect()
+    io::ConnectionId newest_polled_ = 0;
 };
 
 }  // namespace quorate::net
