@@ -9,6 +9,13 @@
 
 namespace quorate::net {
 
+SocketAddress SocketAddress::of(const sockaddr* address) {
+    SocketAddress copy;
+    copy.length = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    std::memcpy(&copy.storage, address, copy.length);
+    return copy;
+}
+
 std::string SocketAddress::host() const {
     char text[NI_MAXHOST] = {};
     if (getnameinfo(get(), length, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) return {};
@@ -30,10 +37,7 @@ std::optional<SocketAddress> numeric_address(const HostPort& where) {
     const support::AddressLookup lookup(where.host.c_str(), std::to_string(where.port).c_str(),
                                         AI_NUMERICHOST | AI_NUMERICSERV);
     if (!lookup) return std::nullopt;
-    SocketAddress result;
-    std::memcpy(&result.storage, lookup.first().ai_addr, lookup.first().ai_addrlen);
-    result.length = lookup.first().ai_addrlen;
-    return result;
+    return SocketAddress::of(lookup.first().ai_addr);
 }
 
 std::optional<SocketAddress> fixed_address(const HostPort& where) {
@@ -109,6 +113,11 @@ int connect_error(int socket) {
     if (getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size) != 0) return errno;
     const auto local = local_address(socket);
     return error == 0 && local && local == remote_address(socket) ? ECONNREFUSED : error;
+}
+
+void send_handshake(const Fd& socket, std::string_view bytes) {
+    if (!bytes.empty())
+        (void)::send(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 void set_dscp(int socket, std::uint8_t dscp) {

@@ -20,6 +20,7 @@ struct SocketAddress {
     sockaddr_storage storage{};
     socklen_t length = 0;
 
+    static SocketAddress of(const sockaddr* address);  ///< `address` must be IPv4 or IPv6
     const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
     int family() const { return storage.ss_family; }
     const sockaddr_in& v4() const { return reinterpret_cast<const sockaddr_in&>(storage); }
@@ -60,10 +61,21 @@ using Fd = io::Descriptor;
 Fd open_socket(int family, int type);
 /// Sets an integer socket option. On failure, returns false and sets errno.
 bool set_socket_option(int socket, int level, int option, int value);
+/// Returns a socket option, or a value of all zeros on failure.
+template <class Value>
+Value get_socket_option(int socket, int level, int option) {
+    Value value{};
+    socklen_t size = sizeof value;
+    getsockopt(socket, level, option, &value, &size);
+    return value;
+}
 /// Returns the errno value with which a non-blocking connect() has ended, or 0 for success. If a
 /// local port has no listener, TCP may connect the socket to itself, which counts as ECONNREFUSED.
 int connect_error(int socket);
 
+/// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
+/// them.
+void send_handshake(const Fd& socket, std::string_view bytes);
 /// Marks the packets of an IPv4 or IPv6 socket with a differentiated services code point.
 void set_dscp(int socket, std::uint8_t dscp);
 

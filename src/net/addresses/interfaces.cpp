@@ -83,16 +83,16 @@ std::vector<Interface> interfaces() {
         found.multicast = (each->ifa_flags & IFF_MULTICAST) != 0;
         found.loopback = (each->ifa_flags & IFF_LOOPBACK) != 0;
         const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
-        if (family == AF_INET || family == AF_INET6) {
-            SocketAddress address;
-            address.length = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-            std::copy_n(reinterpret_cast<const char*>(each->ifa_addr), address.length,
-                        reinterpret_cast<char*>(&address.storage));
-            found.address = without_scope(address.host());
-        }
+        if (family == AF_INET || family == AF_INET6)
+            found.address = without_scope(SocketAddress::of(each->ifa_addr).host());
         all.push_back(std::move(found));
     }
     return all;
+}
+
+bool is_of_this_host(const std::string& host) {
+    return is_loopback(host) ||
+           std::ranges::any_of(interfaces(), [&](const Interface& each) { return each.is(host); });
 }
 
 bool is_wildcard(const std::string& host) {

@@ -36,5 +36,7 @@ std::string without_scope(const std::string& host);
 
 bool is_wildcard(const std::string& host);
 using support::is_loopback;
+/// Returns whether `host` is the loopback, or the numeric address or name of an interface.
+bool is_of_this_host(const std::string& host);
 
 }  // namespace quorate::net

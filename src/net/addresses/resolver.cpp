@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
 #include <mutex>
 #include <system_error>
 #include <utility>
@@ -32,9 +31,7 @@ std::vector<SocketAddress> addresses_of(const std::string& host) {
     const support::AddressLookup lookup(host.c_str(), nullptr);
     std::vector<SocketAddress> all;
     for (const addrinfo* each : lookup.all()) {
-        SocketAddress address;
-        std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
-        address.length = each->ai_addrlen;
+        const auto address = SocketAddress::of(each->ai_addr);
         // A hosts file that says something twice is told twice.
         if (std::find(all.begin(), all.end(), address) == all.end()) all.push_back(address);
     }

@@ -24,10 +24,8 @@ constexpr base::Nanos least_outage_for_redial = std::chrono::milliseconds(100);
 /// Returns the size limit for a channel's packets, such that their UDP datagrams fit the path MTU.
 /// The limit is derived from the maximum segment size of `socket`, a TCP connection to the peer.
 std::size_t packet_limit_of(int socket) {
-    int segment = 0;
-    socklen_t size = sizeof segment;
-    if (getsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &segment, &size) != 0)
-        return channel::max_packet_bytes;
+    const int segment = get_socket_option<int>(socket, IPPROTO_TCP, TCP_MAXSEG);
+    if (segment == 0) return channel::max_packet_bytes;
     return std::max(static_cast<std::size_t>(segment), datagram_overhead) - datagram_overhead;
 }
 

@@ -18,12 +18,6 @@
 
 namespace quorate::net {
 
-bool is_of_this_host(const std::string& host) {
-    const auto all = interfaces();
-    return is_loopback(host) || std::any_of(all.begin(), all.end(),
-                                            [&](const Interface& each) { return each.is(host); });
-}
-
 namespace {
 
 /// A member in a group that has settled announces itself once a second, in a large one every three.

@@ -35,7 +35,4 @@ void judge_udp(const UdpCheck& udp, const TcpChecks& checks, std::vector<Finding
 /// Reports the paths between the running members, and why some carry only TCP.
 void judge_member_paths(const TcpChecks& checks, std::vector<Finding>& findings);
 
-/// `host`: in digits, or an interface's name.
-bool is_of_this_host(const std::string& host);
-
 }  // namespace quorate::net

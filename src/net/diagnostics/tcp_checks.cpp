@@ -5,7 +5,6 @@
 
 #include "io/monotonic_clock.h"
 #include "net/addresses/interfaces.h"
-#include "net/diagnostics/examination.h"
 #include "support/host_text.h"
 #include "wire/codec.h"
 

@@ -91,9 +91,7 @@ std::optional<bool> TestConnection::has_keys() const {
 }
 
 void TestConnection::send_long_packet(base::Nanos now) {
-    int segment = 0;
-    socklen_t size = sizeof segment;
-    getsockopt(socket_.get(), IPPROTO_TCP, TCP_MAXSEG, &segment, &size);
+    const int segment = get_socket_option<int>(socket_.get(), IPPROTO_TCP, TCP_MAXSEG);
     sent_ = std::clamp(segment, shortest_long_packet, longest_long_packet);
     using namespace std::string_literals;
     std::string packet = "\xff\0\0\0\0\0\0\0\1\x7f\3\0DOCTOR"s;

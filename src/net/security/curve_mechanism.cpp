@@ -69,14 +69,6 @@ std::string text_of(std::uint64_t number) {
     return text;
 }
 
-std::uint64_t number_in(std::string_view text) {
-    std::uint64_t number = 0;
-    for (const char byte : text.substr(0, number_bytes)) {
-        number = number << 8 | static_cast<unsigned char>(byte);
-    }
-    return number;
-}
-
 std::string draw(std::size_t bytes) {
     std::string drawn(bytes, '\0');
     randombytes_buf(drawn.data(), drawn.size());
@@ -167,7 +159,8 @@ std::optional<std::string> ConnectionKey::unseal(std::string_view purpose,
     const int done =
         crypto_box_open_easy_afternm(reinterpret_cast<unsigned char*>(text.data()), bytes_of(rest),
                                      rest.size(), nonce.data(), shared_.bytes.data());
-    if (done != 0 || !follows(number_in(sealed))) return std::nullopt;
+    if (done != 0 || !follows(zmtp::big_endian_in(sealed.substr(0, number_bytes))))
+        return std::nullopt;
     return text;
 }
 
@@ -237,7 +230,7 @@ std::optional<std::span<char>> ConnectionKey::finish_unseal(std::span<char> seal
     const bool genuine =
         crypto_verify_16(mac.data(), bytes_of(head.substr(frame_head_bytes - mac_bytes))) == 0 &&
         head.starts_with(message_command) &&
-        frame_follows(number_in(head.substr(message_command.size(), number_bytes)));
+        frame_follows(zmtp::big_endian_in(head.substr(message_command.size(), number_bytes)));
     if (!genuine || sealed[frame_head_bytes - 1] != 0) return std::nullopt;
     return sealed.subspan(frame_head_bytes, sealed.size() - frame_head_bytes - 1);
 }
@@ -251,7 +244,7 @@ std::optional<std::span<char>> ConnectionKey::unseal_frame(std::span<char> seale
     }
     const std::string_view number = text.substr(message_command.size(), number_bytes);
     const Nonce nonce = nonce_of(frame_purpose, number);
-    const std::uint64_t place = number_in(number);
+    const std::uint64_t place = zmtp::big_endian_in(number);
     const std::string_view box = text.substr(message_command.size() + number_bytes);
     // Place the plaintext so that the frame after the flags byte is word-aligned, as unencrypted
     // frames are. The output then overlaps the box; libsodium allows that, and writes only after
@@ -365,7 +358,7 @@ bool CurveListener::take_hello(std::string_view command, std::string& answer) {
               peer_ephemeral_key_, own_.secret_key());
     if (!opened) return false;
     key_.emplace();
-    if (!key_->follows(number_in(number))) return false;
+    if (!key_->follows(zmtp::big_endian_in(number))) return false;
     key_->agree(peer_ephemeral_key_);
     cookie_ = draw(cookie_bytes);
     const std::string drawn = draw(drawn_bytes);

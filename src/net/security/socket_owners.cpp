@@ -8,7 +8,6 @@
 
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <limits>
@@ -16,6 +15,7 @@
 #include <string>
 
 #include "net/addresses/address.h"
+#include "support/hex.h"
 
 namespace quorate::net {
 
@@ -87,13 +87,10 @@ SocketOwner query_sock_diag(const SocketEnd& local, const SocketEnd& remote) {
 std::string format_for_proc(SocketEnd end, bool as_v6) {
     if (as_v6 && !end.is_v6) end.words = {0, 0, htonl(0xffff), end.words[0]};
     std::string text;
-    std::array<char, 16> field{};
-    for (std::size_t i = 0; i < (as_v6 ? end.words.size() : 1); ++i) {
-        std::snprintf(field.data(), field.size(), "%08X", end.words.at(i));
-        text += field.data();
-    }
-    std::snprintf(field.data(), field.size(), ":%04X", unsigned{end.port});
-    return text + field.data();
+    for (std::size_t i = 0; i < (as_v6 ? end.words.size() : 1); ++i)
+        support::append_hex(text, end.words.at(i), 8, support::upper_case_hex);
+    support::append_hex(text += ':', end.port, 4, support::upper_case_hex);
+    return text;
 }
 
 SocketOwner search_proc(const SocketEnd& local, const SocketEnd& remote) {
@@ -124,10 +121,7 @@ SocketOwner look_up_owner(OwnerLookup lookup, const SocketEnd& local, const Sock
 }
 
 bool is_established(int socket) {
-    tcp_info info{};
-    socklen_t size = sizeof info;
-    return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-           info.tcpi_state == TCP_ESTABLISHED;
+    return get_socket_option<tcp_info>(socket, IPPROTO_TCP, TCP_INFO).tcpi_state == TCP_ESTABLISHED;
 }
 
 /// Returns whether this process runs as the user to which its namespace maps all foreign accounts.

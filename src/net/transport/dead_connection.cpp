@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "net/addresses/address.h"
+
 namespace quorate::net {
 
 namespace {
@@ -19,9 +21,7 @@ constexpr unsigned unanswered_probes = 3;
 }  // namespace
 
 bool is_dead_connection(int socket) {
-    tcp_info info{};
-    socklen_t size = sizeof info;
-    if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
+    const auto info = get_socket_option<tcp_info>(socket, IPPROTO_TCP, TCP_INFO);
     if (info.tcpi_state != TCP_ESTABLISHED) return false;
     // A stopped reader closes its receive window, but its kernel still answers window probes.
     // Unanswered probes therefore mean that the path is dead.
@@ -37,10 +37,7 @@ bool is_dead_connection(int socket) {
 }
 
 bool is_retransmitting(int socket) {
-    tcp_info info{};
-    socklen_t size = sizeof info;
-    return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-           info.tcpi_retransmits > 0;
+    return get_socket_option<tcp_info>(socket, IPPROTO_TCP, TCP_INFO).tcpi_retransmits > 0;
 }
 
 void abort_connection(int socket) {

@@ -24,14 +24,6 @@ constexpr std::size_t longest_short_frame = 256 * 1024;
 constexpr std::size_t least_a_second = 16 * 1024;
 constexpr int most_silent_seconds = 30;
 
-/// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
-/// them.
-void send_handshake(const Fd& socket, const std::string& words) {
-    if (!words.empty()) {
-        (void)::send(socket.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-    }
-}
-
 }  // namespace
 
 IncomingStream::IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,

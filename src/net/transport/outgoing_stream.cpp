@@ -119,18 +119,10 @@ OutgoingStream::StreamEvent OutgoingStream::connected(base::Nanos now) {
     // If connect() found no route, the socket has no error, but no peer address either.
     if (connect_error(socket_.get()) != 0 || !remote_address(socket_.get()))
         return give_up(StreamEvent::unanswered);
-    send_handshake(handshake_->initial_bytes());
+    send_handshake(socket_, handshake_->initial_bytes());
     state_ = State::opening;
     due_ = now + open_within;
     return StreamEvent::none;
-}
-
-/// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
-/// them.
-void OutgoingStream::send_handshake(std::string_view words) const {
-    if (!words.empty()) {
-        (void)::send(socket_.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-    }
 }
 
 OutgoingStream::StreamEvent OutgoingStream::read_handshake() {
@@ -141,7 +133,7 @@ OutgoingStream::StreamEvent OutgoingStream::read_handshake() {
     std::string_view heard(bytes.data(), static_cast<std::size_t>(got));
     std::string answer;
     const zmtp::Handshake::State state = handshake_->take(heard, answer);
-    send_handshake(answer);
+    send_handshake(socket_, answer);
     switch (state) {
         case zmtp::Handshake::State::incomplete:
             return StreamEvent::none;

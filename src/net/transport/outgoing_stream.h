@@ -106,7 +106,6 @@ private:
     enum class State : std::uint8_t { disconnected, dialling, opening, open, ending };
     StreamEvent connected(base::Nanos now);
     StreamEvent read_handshake();
-    void send_handshake(std::string_view words) const;
     void end();
     StreamEvent give_up(StreamEvent news);
     void write_plain(std::size_t most);

@@ -212,9 +212,7 @@ bool TcpTransport::is_own(const std::string& source) const {
     // A socket on the IPv6 wildcard reports an IPv4 source with this prefix.
     constexpr std::string_view mapped = "::ffff:";
     const bool is_mapped = source.starts_with(mapped) && source.find('.') != std::string::npos;
-    const std::string host = is_mapped ? source.substr(mapped.size()) : source;
-    const auto has_host = [&host](const Interface& each) { return each.is(host); };
-    return !host.empty() && (is_loopback(host) || std::ranges::any_of(interfaces(), has_host));
+    return !source.empty() && is_of_this_host(is_mapped ? source.substr(mapped.size()) : source);
 }
 
 void TcpTransport::offer_way_back(const std::string& endpoint, const std::string& group) {

@@ -33,17 +33,17 @@ std::string greeting_of(const Mechanism& mechanism) {
     return greeting;
 }
 
-std::uint64_t big_endian_in(std::string_view bytes) {
-    std::uint64_t number = 0;
-    for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
-    return number;
-}
-
 std::string_view type_of(bool dials) {
     return dials ? "PUSH" : "PULL";
 }
 
 }  // namespace
+
+std::uint64_t big_endian_in(std::string_view bytes) {
+    std::uint64_t number = 0;
+    for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
+    return number;
+}
 
 std::optional<FrameHeader> read_header(std::string_view bytes) {
     if (bytes.empty()) return std::nullopt;

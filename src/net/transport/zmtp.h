@@ -19,6 +19,9 @@
 
 namespace quorate::net::zmtp {
 
+/// Returns the number that `bytes`, of which there are at most eight, hold in network byte order.
+std::uint64_t big_endian_in(std::string_view bytes);
+
 struct FrameHeader {
     std::uint64_t size = 0;  ///< the size of the body, in bytes
     bool more = false;       ///< another part of a multipart message follows
