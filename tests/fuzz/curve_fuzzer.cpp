@@ -106,8 +106,8 @@ public:
 void send_frames(Input& input, Listener& listener, CurveWords& liar, std::string_view ready) {
     const std::string_view cipher_name = cipher_in(ready, net::FrameCipher::names());
     if (is_salted(ready)) liar.key().use_salt();
-    const auto cipher =
-        net::FrameCipher::to_seal(cipher_name, liar.key().shared(), is_salted(ready));
+    const auto cipher = net::FrameCipher::make(cipher_name, liar.key().shared(), is_salted(ready),
+                                               net::FrameCipher::Use::seal);
     require(cipher || cipher_name.empty(), "the member chooses what there is");
     std::vector<std::string> said;
     while (!input.empty() && !listener.ended) {
@@ -204,8 +204,8 @@ void answer_dialler(Input& input) {
         std::span<char>(bytes).subspan(net::zmtp::read_header(bytes)->length);
     const std::string_view chosen = cipher_in(properties, ciphers);
     if (is_salted(properties)) liar.key().use_salt();
-    const auto cipher =
-        net::FrameCipher::to_open(chosen, liar.key().shared(), is_salted(properties));
+    const auto cipher = net::FrameCipher::make(chosen, liar.key().shared(), is_salted(properties),
+                                               net::FrameCipher::Use::open);
     const auto opened = cipher ? cipher->unseal_frame(frame) : liar.key().unseal_frame(frame);
     require(
         opened && std::string_view(opened->data(), opened->size()).starts_with("open breaker 7"),

@@ -29,13 +29,11 @@ public:
     /// Returns a description of each peer heard so far, for use in findings.
     const std::set<std::string>& others() const { return names_; }
     std::size_t count() const { return others_.size(); }
-    std::string interface() const { return sender_.interface(); }
-    bool can_use_several_networks() const { return sender_.can_use_several_networks(); }
-    bool spans_networks() const { return receiver_.spans_networks(); }
+    /// Returns the sending socket. The receiving one uses the same interfaces.
+    const Beacon& beacon() const { return sender_; }
     /// Returns this host's address on the network where another host was first heard. Returns an
     /// empty string if no other host was heard, or if the beacon does not span several networks.
     const std::string& heard_at() const { return heard_at_; }
-    bool lacks_network() const { return sender_.lacks_network(); }
     const std::string& problem() const {
         return sender_.problem().empty() ? receiver_.problem() : sender_.problem();
     }

@@ -198,7 +198,8 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
 bool goes_by_hearing(const MemberOptions& member, const BeaconCheck& beacon_check) {
     const auto told =
         base::parse_endpoint(member.advertise.empty() ? member.listen : member.advertise);
-    return beacon_check.spans_networks() && member.seeds.empty() && told && is_wildcard(told->host);
+    return beacon_check.beacon().spans_networks() && member.seeds.empty() && told &&
+           is_wildcard(told->host);
 }
 
 /// Has both tell the member's endpoint, and says whether others can make use of it.

@@ -99,9 +99,9 @@ void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& opt
     }
     const auto digits = numeric_address(base::parse_host_port(member.beacon).value_or(HostPort{}));
     const bool multicast = digits && is_multicast(*digits);
-    const std::string interface = beacon_check.interface();
+    const std::string interface = beacon_check.beacon().interface();
     const std::string place = member.beacon + (interface.empty() ? "" : " on " + interface);
-    if (beacon_check.lacks_network()) {
+    if (beacon_check.beacon().lacks_network()) {
         findings.push_back(
             {"beacon", Verdict::failed, beacon_check.problem(),
              "Members on other hosts cannot discover this member.",

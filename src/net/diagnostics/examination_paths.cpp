@@ -85,7 +85,7 @@ void judge_further_networks(const MemberOptions& member, const BeaconCheck& beac
                             std::vector<Finding>& findings) {
     if (member.also_advertise.empty()) return;
     if (!member.beacon.empty() && member.seeds.empty() &&
-        !beacon_check.can_use_several_networks()) {
+        !beacon_check.beacon().can_use_several_networks()) {
         findings.push_back(
             {"also_advertise", Verdict::warning,
              "the beacon " + member.beacon + " reaches only one network",

@@ -286,8 +286,8 @@ zmtp::Mechanism::State CurveDialler::take(std::string_view command, std::string&
     if (is_salted) key_->use_salt();
     const auto chosen = zmtp::property(*properties, cipher_property);
     if (!chosen) return State::whole;
-    cipher_ =
-        FrameCipher::to_seal(FrameCipher::choose(*chosen, ciphers_), key_->shared(), is_salted);
+    cipher_ = FrameCipher::make(FrameCipher::choose(*chosen, ciphers_), key_->shared(), is_salted,
+                                FrameCipher::Use::seal);
     return cipher_ ? State::whole : State::broken;
 }
 
@@ -399,7 +399,7 @@ zmtp::Mechanism::State CurveListener::take_initiate(std::string_view command, st
         key_->use_salt();
         zmtp::put_property(own_properties, salt_property, "1");
     }
-    cipher_ = FrameCipher::to_open(chosen, key_->shared(), is_salted);
+    cipher_ = FrameCipher::make(chosen, key_->shared(), is_salted, FrameCipher::Use::open);
     if (cipher_) zmtp::put_property(own_properties, cipher_property, chosen);
     answer = ready_command;
     key_->seal(ready_purpose, own_properties, answer);

@@ -35,14 +35,11 @@ std::string_view FrameCipher::choose(std::string_view theirs, Names ours) {
     return found == ours.end() ? std::string_view() : *found;
 }
 
-std::unique_ptr<FrameCipher> FrameCipher::to_seal(std::string_view name,
-                                                  const SecretKey& connection_key, bool is_salted) {
-    return make(name, connection_key, is_salted, true);
-}
-
-std::unique_ptr<FrameCipher> FrameCipher::to_open(std::string_view name,
-                                                  const SecretKey& connection_key, bool is_salted) {
-    return make(name, connection_key, is_salted, false);
+void FrameCipher::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
+    begin_seal(frame.size() + proof.size(), into);
+    into += frame;
+    into += proof;
+    end_seal(into);
 }
 
 #if QUORATE_HAS_OPENSSL
@@ -98,19 +95,19 @@ FrameCipher::Names FrameCipher::names() {
 
 std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view name,
                                                const SecretKey& connection_key, bool is_salted,
-                                               bool seals) {
+                                               Use use) {
     const auto cipher = std::ranges::find(ciphers(), name, &Cipher::name);
     if (cipher == ciphers().end() || cipher->found == nullptr) return nullptr;
     // Derive a key for this cipher and direction only, because every frame counter starts at 1 and
     // a nonce must never repeat under one key.
-    const std::string use = "quorate: frames of the side that dialled, " + std::string(name);
+    const std::string label = "quorate: frames of the side that dialled, " + std::string(name);
     SecretKey key;
     crypto_generichash(key.bytes.data(), key.bytes.size(),
-                       reinterpret_cast<const unsigned char*>(use.data()), use.size(),
+                       reinterpret_cast<const unsigned char*>(label.data()), label.size(),
                        connection_key.bytes.data(), connection_key.bytes.size());
     Context context(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
     if (!context || EVP_CipherInit_ex(context.get(), cipher->found, nullptr, key.bytes.data(),
-                                      nullptr, seals ? 1 : 0) != 1) {
+                                      nullptr, use == Use::seal ? 1 : 0) != 1) {
         return nullptr;
     }
     return std::unique_ptr<FrameCipher>(new FrameCipher(std::move(context), is_salted));
@@ -136,13 +133,6 @@ void FrameCipher::process(std::span<char> buffer) {
     int written = 0;
     failed_ = failed_ || EVP_CipherUpdate(context_.get(), text, &written, text, bytes) != 1;
     done_ = buffer.size();
-}
-
-void FrameCipher::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
-    begin_seal(frame.size() + proof.size(), into);
-    into += frame;
-    into += proof;
-    end_seal(into);
 }
 
 void FrameCipher::begin_seal(std::size_t text_bytes, std::string& into) {
@@ -199,10 +189,9 @@ std::optional<std::span<char>> FrameCipher::unseal_frame(std::span<char> sealed)
 FrameCipher::Names FrameCipher::names() {
     return {};
 }
-std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey&, bool, bool) {
+std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey&, bool, Use) {
     return nullptr;
 }
-void FrameCipher::seal_frame(std::string_view, std::string_view, std::string&) {}
 void FrameCipher::begin_seal(std::size_t, std::string&) {
     // These stubs need no fields, so the casts silence clang's warning about unused fields. Marking
     // the fields [[maybe_unused]] instead would cause a warning in g++ 11.

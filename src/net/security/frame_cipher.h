@@ -8,7 +8,7 @@
 // them.
 //
 //   const std::string_view name = FrameCipher::choose(theirs, FrameCipher::names());
-//   const auto cipher = FrameCipher::to_seal(name, connection_key);   // the other end: to_open()
+//   const auto cipher = FrameCipher::make(name, connection_key, true, FrameCipher::Use::seal);
 //   if (cipher) cipher->seal_frame(frame, proof, bytes);
 //
 // Not thread-safe.
@@ -38,12 +38,11 @@ public:
     /// Returns the first name in `ours` that also appears in the space-separated list `theirs`, or
     /// an empty string if there is none.
     static std::string_view choose(std::string_view theirs, Names ours);
-    /// Creates an encrypting (to_seal()) or decrypting (to_open()) cipher whose key is derived from
-    /// the connection's session key. Returns null if the cipher `name` is not available.
-    static std::unique_ptr<FrameCipher> to_seal(std::string_view name,
-                                                const SecretKey& connection_key, bool is_salted);
-    static std::unique_ptr<FrameCipher> to_open(std::string_view name,
-                                                const SecretKey& connection_key, bool is_salted);
+    enum class Use : bool { seal, open };
+    /// Creates a cipher whose key is derived from the connection's session key. Returns null if the
+    /// cipher `name` is not available.
+    static std::unique_ptr<FrameCipher> make(std::string_view name, const SecretKey& connection_key,
+                                             bool is_salted, Use use);
 
     /// Encrypts `frame` followed by `proof`, and appends the result to `into` with its ZMTP header.
     /// `proof` shows that the sender knows the deployment's token (curve.h).
@@ -63,8 +62,6 @@ private:
     using Context = std::unique_ptr<evp_cipher_ctx_st, void (*)(evp_cipher_ctx_st*)>;
     FrameCipher(Context context, bool is_salted)
         : context_(std::move(context)), salt_bytes_(is_salted ? sizeof(std::uint64_t) : 0) {}
-    static std::unique_ptr<FrameCipher> make(std::string_view name, const SecretKey& connection_key,
-                                             bool is_salted, bool seals);
     bool begin_next(const char* salt);
     void process(std::span<char> buffer);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 namespace quorate::net {
 
@@ -23,12 +24,8 @@ void Prober::probe(const std::string& endpoint, base::Nanos now,
         answered_.push_back({endpoint, Answer::unknown});
         return;
     }
-    Probe probe;
-    probe.endpoint = endpoint;
-    probe.where = *where;
-    probe.sources = std::move(sources);
+    Probe probe{endpoint, *where, std::move(sources), now + patience};
     for (const std::string& each : further) probe.further.push_back(*base::parse_endpoint(each));
-    probe.deadline = now + patience;
     dial(probe);
     if (probe.answer) {  // at once, as refusals on the own host are
         answered_.push_back({endpoint, *probe.answer});
@@ -92,34 +89,21 @@ base::Nanos Prober::next_deadline() const {
     return next;
 }
 
-void Prober::advance(Probe& probe, const pollfd* polled) {
-    std::vector<Fd> under_way;
-    for (Fd& dial : probe.dials) {
-        if ((polled++)->revents == 0) {
-            under_way.push_back(std::move(dial));
-            continue;
-        }
-        take(probe, connect_error(dial.get()));
-    }
-    probe.dials = std::move(under_way);
-    conclude(probe);
-}
-
 void Prober::collect(base::Nanos now, std::vector<io::TransportEvent>& out) {
     std::vector<pollfd> fds;
     add_to(fds);
-    if (!fds.empty() && ::poll(fds.data(), fds.size(), 0) < 0) {
-        for (pollfd& fd : fds) fd.revents = 0;
-    }
-    const pollfd* polled = fds.data();
+    if (!fds.empty()) ::poll(fds.data(), fds.size(), 0);
+    auto polled = fds.begin();
     for (Probe& probe : probes_) {
-        const std::size_t count = probe.dials.size();
-        if (count > 0) {
-            advance(probe, polled);
-        } else {
+        if (probe.dials.empty()) {
             dial(probe);
+            continue;
         }
-        polled += count;
+        for (Fd& each : std::exchange(probe.dials, {})) {
+            (polled++)->revents == 0 ? probe.dials.push_back(std::move(each))
+                                     : take(probe, connect_error(each.get()));
+        }
+        conclude(probe);
     }
     std::erase_if(probes_, [&](const Probe& probe) {
         if (!probe.answer && now < probe.deadline) return false;

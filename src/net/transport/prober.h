@@ -47,17 +47,16 @@ private:
     struct Probe {
         std::string endpoint;
         HostPort where;
-        std::vector<HostPort> further;
         std::vector<AssignedAddress> sources;
         base::Nanos deadline{};
-        std::vector<Fd> dials;  ///< that are under way; none while the name is being resolved
-        bool refused = false;   ///< by one address at least
+        std::vector<HostPort> further = {};
+        std::vector<Fd> dials = {};  ///< that are under way; none while the name is being resolved
+        bool refused = false;        ///< by one address at least
         bool doubtful = false;  ///< another may have been that of the process, and has not answered
-        std::optional<Answer> answer;
+        std::optional<Answer> answer = {};
     };
     void dial(Probe& probe);
     void dial(Probe& probe, const SocketAddress& address) const;
-    static void advance(Probe& probe, const pollfd* polled);
     static void take(Probe& probe, int error);
     static void conclude(Probe& probe);
 

@@ -49,7 +49,7 @@ constexpr std::size_t short_wait_bytes = 64 * 1024;
 constexpr base::Nanos handshake_head_start = std::chrono::milliseconds(5);
 /// The maximum number of addresses that knock() dials for one host name. The name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
-constexpr std::ptrdiff_t max_addresses_per_dial = 4;
+constexpr std::size_t max_addresses_per_dial = 4;
 constexpr base::Nanos dead_check_interval = std::chrono::milliseconds(500);
 
 /// Returns the current backoff, and doubles `pause` up to `longest_pause`.
@@ -68,9 +68,7 @@ StreamLinks::StreamLinks(const LinkLimits& limits, Resolver& resolver, const Cur
 
 bool StreamLinks::send(const std::string& endpoint, io::OutgoingFrame frame) {
     if (frame.size() > limits_.frame_bytes) return false;
-    const auto found = links_.find(endpoint);
-    Link* link =
-        found != links_.end() ? &found->second : find_or_open(endpoint, io::read_monotonic());
+    Link* const link = find_or_open(endpoint);
     return link != nullptr && push(*link, std::move(frame));
 }
 
@@ -259,7 +257,9 @@ std::optional<StreamLinks::Link> StreamLinks::make_link(const std::string& endpo
     return link;
 }
 
-StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::Nanos now) {
+StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint) {
+    if (const auto found = links_.find(endpoint); found != links_.end()) return &found->second;
+    const base::Nanos now = io::read_monotonic();
     auto link = make_link(endpoint, now);
     if (!link || links_.size() >= limits_.links) return nullptr;
     const auto hint = key_hints_.find(endpoint);
@@ -472,26 +472,21 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || knocks_ >= knocks_a_second || !lets_in(key)) return false;
     const auto addresses = resolver_.look_up(*where);
-    // The name is not resolved yet, so only a later call can dial. The lookup itself counts towards
+    const std::size_t count =
+        std::min({addresses.size(), max_addresses_per_dial, knocks_a_second - knocks_});
+    // If the name is not resolved yet, only a later call can dial. The lookup itself counts towards
     // the rate limit.
-    if (addresses.empty()) ++knocks_;
-    bool sent = false;
-    for (const SocketAddress& address : addresses) {
-        if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= max_addresses_per_dial)
-            break;
-        ++knocks_;
-        Link once;
+    knocks_ += std::max<std::size_t>(count, 1);
+    for (const SocketAddress& address : std::span(addresses).first(count)) {
+        Link& once = closing_.emplace_back();
         once.endpoint = endpoint;
-        once.where = *where;
         once.addresses = {address};
         once.only_key = key;
         once.opened = now;
         once.give_up_at = now + closes_within;
         once.stream.push(frame);
-        closing_.push_back(std::move(once));
-        sent = true;
     }
-    return sent;
+    return count > 0;
 }
 
 void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now) {

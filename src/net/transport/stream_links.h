@@ -183,7 +183,7 @@ private:
         }
     };
 
-    Link* find_or_open(const std::string& endpoint, base::Nanos now);
+    Link* find_or_open(const std::string& endpoint);
     static std::optional<Link> make_link(const std::string& endpoint, base::Nanos now);
     static Link second_link_to(const Link& link);
     void follow_name(Link& link, base::Nanos now, bool news);

@@ -124,9 +124,7 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
 }
 
 void StreamLinks::monitor(const std::string& endpoint) {
-    if (channels_ == nullptr) return;
-    const auto found = links_.find(endpoint);
-    Link* link = found != links_.end() ? &found->second : find_or_open(endpoint, channels_->now());
+    Link* const link = channels_ != nullptr ? find_or_open(endpoint) : nullptr;
     if (link == nullptr) return;
     link->wants_dial = link->stream.is_disconnected();
     if (link->peer != nullptr) link->peer->monitor();

@@ -20,8 +20,8 @@ struct ByCipher {
     ByCipher() {
         SecretKey key;
         randombytes_buf(key.bytes.data(), key.bytes.size());
-        sender = FrameCipher::to_seal(name, key, is_salted);
-        receiver = FrameCipher::to_open(name, key, is_salted);
+        sender = FrameCipher::make(name, key, is_salted, FrameCipher::Use::seal);
+        receiver = FrameCipher::make(name, key, is_salted, FrameCipher::Use::open);
     }
     std::unique_ptr<FrameCipher> sender;
     std::unique_ptr<FrameCipher> receiver;
@@ -170,10 +170,10 @@ TEST(FrameCipher, IsAvailableOnlyWithOpenSsl) {
     ASSERT_GE(sodium_init(), 0);
     EXPECT_EQ(FrameCipher::names().empty(), !has_openssl);
     for (const std::string_view name : FrameCipher::names()) {
-        EXPECT_TRUE(FrameCipher::to_seal(name, SecretKey(), true)) << name;
+        EXPECT_TRUE(FrameCipher::make(name, SecretKey(), true, FrameCipher::Use::seal)) << name;
     }
-    EXPECT_FALSE(FrameCipher::to_seal("", SecretKey(), true));
-    EXPECT_FALSE(FrameCipher::to_seal("unheard-of", SecretKey(), true));
+    EXPECT_FALSE(FrameCipher::make("", SecretKey(), true, FrameCipher::Use::seal));
+    EXPECT_FALSE(FrameCipher::make("unheard-of", SecretKey(), true, FrameCipher::Use::seal));
 }
 
 }  // namespace
