@@ -2,13 +2,35 @@
 // then repeats the unacknowledged frames. The real transport and the simulator share these rules.
 #pragma once
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "channel/carrier.h"
 
 namespace quorate::channel {
 
 class Channel;
+
+/// Bounds on the redial backoff. It starts short, for members that start together, and grows for
+/// peers that stay down.
+inline constexpr Nanos first_pause = std::chrono::milliseconds(10);
+inline constexpr Nanos longest_pause = std::chrono::milliseconds(250);
+inline constexpr std::size_t rounds_a_long_dial = 64;
+/// After this many failed TCP dials to each of a peer's addresses, the link stops sending frames
+/// over UDP too. Large log entries travel only over TCP, so a leader without TCP cannot replicate
+/// them, yet its UDP heartbeats would keep it in office. Once the heartbeats stop, the followers
+/// time out and elect another leader.
+inline constexpr std::size_t rounds_without_tcp = 16;
+/// How long a backlog waits for a second connection. This covers a handshake on a LAN, where
+/// election timeouts are too short for TCP to repair a lost one.
+inline constexpr Nanos handshake_head_start = std::chrono::milliseconds(5);
+inline constexpr Nanos dead_check_interval = std::chrono::milliseconds(500);
+
+/// Returns the current backoff, and doubles `pause` up to `longest_pause`.
+inline Nanos lengthen(Nanos& pause) {
+    return std::exchange(pause, std::min(2 * pause, longest_pause));
+}
 
 /// The state that a link keeps between calls of decide_redial().
 struct DialHistory {

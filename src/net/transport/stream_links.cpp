@@ -20,16 +20,6 @@ constexpr base::Nanos offered_within = std::chrono::seconds(2);
 constexpr base::Nanos fast_dial_time = std::chrono::milliseconds(100);
 /// How often a link asks the resolver whether its host name has new addresses.
 constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
-/// Bounds on the redial backoff. It starts short, for members that start together, and grows for
-/// peers that stay down.
-constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
-constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
-constexpr std::size_t rounds_a_long_dial = 64;
-/// After this many failed TCP dials to each of a peer's addresses, the link stops sending frames
-/// over UDP too. Large log entries travel only over TCP, so a leader without TCP cannot replicate
-/// them, yet its UDP heartbeats would keep it in office. Once the heartbeats stop, the followers
-/// time out and elect another leader.
-constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
 /// A channel may keep this many bytes of sent frames for retransmission even beyond `link_bytes`.
@@ -44,18 +34,9 @@ constexpr std::size_t written_at_once = 1024 * 1024;
 constexpr std::size_t least_share = 64 * 1024;
 /// A frame that is queued behind at most this many bytes is not noticeably delayed.
 constexpr std::size_t short_wait_bytes = 64 * 1024;
-/// How long a backlog waits for a second connection. This covers a handshake on a LAN, where
-/// election timeouts are too short for TCP to repair a lost one.
-constexpr base::Nanos handshake_head_start = std::chrono::milliseconds(5);
 /// The maximum number of addresses that knock() dials for one host name. The name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::size_t max_addresses_per_dial = 4;
-constexpr base::Nanos dead_check_interval = std::chrono::milliseconds(500);
-
-/// Returns the current backoff, and doubles `pause` up to `longest_pause`.
-base::Nanos lengthen(base::Nanos& pause) {
-    return std::exchange(pause, std::min(2 * pause, longest_pause));
-}
 
 }  // namespace
 
@@ -185,7 +166,7 @@ bool StreamLinks::awaits_second_connection(Link& link, base::Nanos now) {
         link.ahead = std::make_unique<Link>(second_link_to(link));
         link.ahead->wants_dial = true;
     }
-    const base::Nanos until = link.ahead->opened + handshake_head_start;
+    const base::Nanos until = link.ahead->opened + channel::handshake_head_start;
     if (link.ahead->stream.is_open() || now >= until) return false;
     deadline_ = std::min(deadline_, until);
     return true;
@@ -322,7 +303,8 @@ base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     // For a new peer on several networks, do not let a dead network delay dialling the others.
     if (known == opened_in_.end() && !link.further.empty() && link.rounds % 4 != 3)
         return limits_.redial_after;
-    const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
+    const bool is_long =
+        known == opened_in_.end() || (link.rounds + 1) % channel::rounds_a_long_dial == 0;
     if (is_long) return OutgoingStream::longest_dial;
     // Allow as much time as the last connection to this endpoint took to open.
     return std::clamp(known->second, limits_.redial_after, OutgoingStream::longest_dial);
@@ -336,7 +318,7 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     const SocketAddress& to = link.addresses[link.at];
     if (!link.stream.dial(to, std::move(mechanism), now, dial_timeout_for(link),
                           choose_source(sources_, to), limits_.dscp, link.segment_limit)) {
-        link.dial_at = now + longest_pause;
+        link.dial_at = now + channel::longest_pause;
     }
 }
 
@@ -370,9 +352,9 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
         case StreamEvent::lost: {
             // Redial at once, since the peer may just have restarted. Back off if the connection
             // was short-lived, so that a peer that keeps closing does not cause a busy loop.
-            const bool lasted = link.open_since + longest_pause <= now;
-            if (lasted) link.pause = first_pause;
-            link.dial_at = lasted ? now : now + lengthen(link.pause);
+            const bool lasted = link.open_since + channel::longest_pause <= now;
+            if (lasted) link.pause = channel::first_pause;
+            link.dial_at = lasted ? now : now + channel::lengthen(link.pause);
             return;
         }
         case StreamEvent::hung_up:
@@ -399,10 +381,10 @@ void StreamLinks::try_next_address(Link& link, base::Nanos now) {
     ++link.rounds;
     link.deferred.drop_stale();
     const bool is_refused = !std::exchange(link.timed_out, false);
-    if (link.peer != nullptr && (is_refused || link.rounds >= rounds_without_tcp))
+    if (link.peer != nullptr && (is_refused || link.rounds >= channel::rounds_without_tcp))
         link.peer->channel().suspend(now);
     // Back off only if the dial failed quickly. A dial that timed out has already caused a delay.
-    if (now < link.dialled_at + limits_.redial_after) link.dial_at += lengthen(link.pause);
+    if (now < link.dialled_at + limits_.redial_after) link.dial_at += channel::lengthen(link.pause);
     if (link.give_up_at != base::never) link.give_up_at = now;  // abandon a closing link
 }
 
@@ -560,7 +542,7 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
 
 /// Redials each dead connection.
 void StreamLinks::check_connections(base::Nanos now) {
-    dead_check_at_ = now + dead_check_interval;
+    dead_check_at_ = now + channel::dead_check_interval;
     for_each([this, now](Link& link) {
         if (!link.stream.is_open()) return;
         // A second connection that no heartbeat has needed must not hold a descriptor at each end.

@@ -161,7 +161,7 @@ private:
         std::size_t rounds = 0;  ///< consecutive rounds in which every address failed
         base::Nanos dial_at = base::long_ago;
         /// The next backoff, used when every address has failed or a connection was short-lived
-        base::Nanos pause = std::chrono::milliseconds(10);
+        base::Nanos pause = channel::first_pause;
         base::Nanos follow_name_at = base::long_ago;
         base::Nanos give_up_at = base::never;  ///< when a closing link is abandoned
         std::size_t place = 0;                 ///< the index of the link's socket in the poll list

@@ -11,20 +11,14 @@ namespace quorate::sim {
 using namespace std::chrono_literals;
 
 namespace {
-constexpr Nanos first_dial_pause = 10ms;
-constexpr Nanos longest_dial_pause = 250ms;
 constexpr Nanos longest_dial_time = 1s;
 constexpr Nanos longest_handshake_time = 5s;
-constexpr Nanos dead_connection_check = 500ms;
 constexpr Nanos idle_marker_interval = 1s;
-constexpr Nanos handshake_head_start = 5ms;
-constexpr std::size_t rounds_per_long_dial = 64;
-constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
 }  // namespace
 
 PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
-    : owner_(owner), network_(owner.network()), pause_(first_dial_pause) {
+    : owner_(owner), network_(owner.network()), pause_(channel::first_pause) {
     endpoints_ = network_.further_endpoints(endpoint);
     endpoints_.insert(endpoints_.begin(), std::move(endpoint));
 }
@@ -100,7 +94,7 @@ Nanos PacketLink::serve() {
     // See StreamLinks::awaits_second_connection().
     if (carries_heartbeats_ && is_backlogged() && !channel_.is_up()) {
         if (!second_) dial_second_connection();
-        const Nanos until = second_dialled_at_ + handshake_head_start;
+        const Nanos until = second_dialled_at_ + channel::handshake_head_start;
         if (second_->state() != TcpConnection::State::open && now() < until)
             return std::min({until, check_at_, channel_.deadline()});
     }
@@ -140,8 +134,8 @@ void PacketLink::dial() {
         }));
     connection_->dial(endpoints_.front(), history_.segment_limit);
     const std::size_t round = failed_dials_ / endpoints_.size() + 1;
-    const bool is_long =
-        opened_in_ ? round % rounds_per_long_dial == 0 : endpoints_.size() == 1 || round % 4 == 0;
+    const bool is_long = opened_in_ ? round % channel::rounds_a_long_dial == 0
+                                    : endpoints_.size() == 1 || round % 4 == 0;
     const Nanos usual =
         std::max<Nanos>({opened_in_.value_or(0ms), owner_.timing().election_min, 50ms});
     dial_at_ = now();
@@ -160,7 +154,7 @@ void PacketLink::check_connection() {
     }
     if (state == State::closed) return hang_up();
     if (now() < check_at_) return;
-    check_at_ = now() + dead_connection_check;
+    check_at_ = now() + channel::dead_check_interval;
     if (second_ && (second_->is_dead() || (!is_second_used_ && !is_backlogged()) ||
                     (second_->state() == TcpConnection::State::dialling &&
                      now() >= second_dialled_at_ + longest_dial_time) ||
@@ -196,10 +190,10 @@ void PacketLink::choose_network() {
 void PacketLink::open() {
     is_open_ = true;
     open_since_ = now();
-    check_at_ = now() + dead_connection_check;
+    check_at_ = now() + channel::dead_check_interval;
     if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
     failed_dials_ = refusals_ = 0;
-    pause_ = first_dial_pause;
+    pause_ = channel::first_pause;
     channel_.set_packet_limit(connection_->segment_bytes() - channel::datagram_overhead);
     send_offer();
     std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
@@ -219,12 +213,12 @@ void PacketLink::try_next_network(bool refused) {
     hang_up();
     refusals_ = refused ? refusals_ + 1 : 0;
     if (refusals_ >= endpoints_.size() ||
-        failed_dials_ >= rounds_until_suspension * endpoints_.size())
+        failed_dials_ >= channel::rounds_without_tcp * endpoints_.size())
         channel_.suspend(now());
     lan_ = (lan_ + 1) % endpoints_.size();
     if (++failed_dials_ % endpoints_.size() != 0) return;
     deferred_.drop_stale();
-    if (refused) dial_at_ = now() + std::exchange(pause_, std::min(2 * pause_, longest_dial_pause));
+    if (refused) dial_at_ = now() + channel::lengthen(pause_);
 }
 
 void PacketLink::close() {
