@@ -5,6 +5,7 @@
 
 #include "registry/path.h"
 #include "support/safe_text.h"
+#include "zookeeper/server/lists.h"
 
 namespace quorate::copying {
 
@@ -49,22 +50,13 @@ std::string without_watch(std::string body) {
 }  // namespace
 
 Result<Location> Location::parse(const std::string& servers, const std::string& path) {
-    Location place;
     const std::size_t slash = std::min(servers.find('/'), servers.size());
-    for (std::size_t at = 0; at <= slash;) {
-        const std::size_t end = std::min(servers.find(',', at), slash);
-        const std::string one = servers.substr(at, end - at);
-        auto server = base::parse_host_port(one);
-        if (!server) server = base::parse_host_port(one + ":2181");
-        if (!server || server->port == 0) {
-            return Error{ErrorCode::bad_argument, "invalid server list \"" +
-                                                      support::excerpt(servers) +
-                                                      "\": expected HOST:PORT,...[/CHROOT]"};
-        }
-        if (auto padded = base::find_padded_host("the server", server->text())) return *padded;
-        place.servers.push_back(std::move(*server));
-        at = end + 1;
-    }
+    const auto parsed = zookeeper::parse_servers(
+        servers.substr(0, slash), "the server",
+        {ErrorCode::bad_argument, "invalid server list \"" + support::excerpt(servers) +
+                                      "\": expected HOST:PORT,...[/CHROOT]"});
+    if (!parsed) return parsed.error();
+    Location place{*parsed, {}};
     for (const std::string& part : {servers.substr(slash), path}) {
         if (part.empty() || part == "/") continue;
         if (const auto problem = registry::find_problem_in_path(part)) {

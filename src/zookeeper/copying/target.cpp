@@ -4,6 +4,7 @@
 
 #include "registry/limits.h"
 #include "registry/path.h"
+#include "zookeeper/server/changes.h"
 #include "zookeeper/server/digest.h"
 
 namespace quorate::copying {
@@ -19,10 +20,6 @@ constexpr std::string_view impossible_path = "/zookeeper/config/nothing";
 
 Acl open_list() {
     return {{std::string(registry::anyone), registry::may_do_all}};
-}
-
-void write_count(std::uint32_t count, RecordWriter& writer) {
-    writer.number(static_cast<std::int32_t>(count));
 }
 
 void write_list(const Acl& list, RecordWriter& writer) {
@@ -47,29 +44,26 @@ std::string creation(std::string body, const Target::Data& data, const Acl& list
 std::string setting(std::string body, const Target::Data& data, std::uint32_t version) {
     RecordWriter writer(body);
     data ? writer.bytes(*data) : writer.no_bytes();
-    write_count(version, writer);
+    writer.unsigned_number(version);
     return body;
 }
 
 std::string list_setting(std::string body, const Acl& list, std::uint32_t access_version) {
     RecordWriter writer(body);
     write_list(list, writer);
-    write_count(access_version, writer);
+    writer.unsigned_number(access_version);
     return body;
 }
 
 std::string removal(std::string body, std::uint32_t version) {
-    RecordWriter writer(body);
-    write_count(version, writer);
+    RecordWriter(body).unsigned_number(version);
     return body;
 }
 
 /// Appends an operation to the multi in `parts`. Operation::failed appends the end marker.
 void add_part(Operation operation, std::string_view body, std::string& parts) {
     RecordWriter writer(parts);
-    writer.number(static_cast<std::int32_t>(operation));
-    writer.flag(operation == Operation::failed);
-    writer.number(-1);
+    zookeeper::write_head(operation, operation == Operation::failed, static_cast<Code>(-1), writer);
     writer.append(body);
 }
 
@@ -327,8 +321,8 @@ void Target::set_numbers(std::string_view path, const ZnodeState& numbers, Callb
     std::string body = sides_.to.body_for(path);
     RecordWriter writer(body);
     writer.long_number(numbers.next_number);
-    write_count(numbers.version, writer);
-    write_count(numbers.access_version, writer);
+    writer.unsigned_number(numbers.version);
+    writer.unsigned_number(numbers.access_version);
     writer.long_number(numbers.created_ms);
     writer.long_number(numbers.changed_ms);
     change(Operation::set_stat, body, std::move(callback));

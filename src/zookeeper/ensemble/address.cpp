@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/endpoint.h"
 #include "registry/path.h"
 #include "support/safe_text.h"
+#include "zookeeper/server/lists.h"
 
 namespace quorate::ensemble {
 
@@ -32,22 +32,14 @@ Result<Address> read_address(std::string_view where) {
             return unreadable_address(where, wrong->message);
         }
     }
-    std::string_view servers = rest.substr(0, slash);
-    while (true) {
-        const std::size_t comma = std::min(servers.find(','), servers.size());
-        const std::string one(servers.substr(0, comma));
-        auto parsed = base::parse_host_port(one);
-        if (!parsed) parsed = base::parse_host_port(one + ":2181");
-        if (!parsed || parsed->port == 0) {
-            return unreadable_address(
-                where, "expected a comma-separated list of servers, each HOST or HOST:PORT");
-        }
-        const std::string server = parsed->text();
-        if (auto padded = base::find_padded_host("the ZooKeeper server", server)) return *padded;
-        address.servers += (address.servers.empty() ? "" : ",") + server;
-        if (comma == servers.size()) return address;
-        servers.remove_prefix(comma + 1);
-    }
+    const auto servers = zookeeper::parse_servers(
+        rest.substr(0, slash), "the ZooKeeper server",
+        unreadable_address(where,
+                           "expected a comma-separated list of servers, each HOST or HOST:PORT"));
+    if (!servers) return servers.error();
+    for (const base::HostPort& each : *servers)
+        address.servers += (address.servers.empty() ? "" : ",") + each.text();
+    return address;
 }
 
 }  // namespace quorate::ensemble

@@ -2,6 +2,7 @@
 
 #include <zookeeper/zookeeper.h>
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 #include <vector>
@@ -20,33 +21,15 @@ constexpr std::size_t library_threads = 3;
 
 /// Converts a return code of the C library to an ErrorCode. Returns nullopt for success.
 std::optional<ErrorCode> error_of(int code) {
-    switch (code) {
-        case ZOK:
-            return std::nullopt;
-        case ZNONODE:
-            return ErrorCode::no_node;
-        case ZNODEEXISTS:
-            return ErrorCode::node_exists;
-        case ZNOTEMPTY:
-            return ErrorCode::not_empty;
-        case ZBADVERSION:
-            return ErrorCode::bad_version;
-        case ZNOAUTH:
-            return ErrorCode::no_access;
-        case ZNOCHILDRENFOREPHEMERALS:
-            return ErrorCode::ephemeral_parent;
-        case ZRUNTIMEINCONSISTENCY:
-            return ErrorCode::rolled_back;
-        case ZCONNECTIONLOSS:
-        case ZOPERATIONTIMEOUT:
-        case ZSESSIONEXPIRED:
-        case ZSESSIONMOVED:
-        case ZINVALIDSTATE:
-        case ZCLOSING:
-            return ErrorCode::unknown_outcome;
-        default:
-            return ErrorCode::bad_argument;
+    if (code == ZOK) return std::nullopt;
+    for (const auto& [error, same] : zookeeper::same_errors) {
+        if (code == static_cast<int>(same)) return error;
     }
+    if (code == ZRUNTIMEINCONSISTENCY) return ErrorCode::rolled_back;
+    const bool is_cut_off = code == ZCONNECTIONLOSS || code == ZOPERATIONTIMEOUT ||
+                            code == ZSESSIONEXPIRED || code == ZSESSIONMOVED ||
+                            code == ZINVALIDSTATE || code == ZCLOSING;
+    return is_cut_off ? ErrorCode::unknown_outcome : ErrorCode::bad_argument;
 }
 
 registry::Stat stat_of(const ::Stat& stat) {
@@ -64,18 +47,12 @@ registry::Stat stat_of(const ::Stat& stat) {
 }
 
 int mode_of(const registry::Create& how) {
-    switch (how.lifetime) {
-        case registry::Lifetime::persistent:
-            break;
-        case registry::Lifetime::ephemeral:
-        case registry::Lifetime::lock:
-            return how.numbered ? ZOO_EPHEMERAL_SEQUENTIAL : ZOO_EPHEMERAL;
-        case registry::Lifetime::container:
-            return ZOO_CONTAINER;
-        case registry::Lifetime::expiring:
-            return how.numbered ? ZOO_PERSISTENT_SEQUENTIAL_WITH_TTL : ZOO_PERSISTENT_WITH_TTL;
-    }
-    return how.numbered ? ZOO_PERSISTENT_SEQUENTIAL : ZOO_PERSISTENT;
+    using registry::Lifetime;
+    const zookeeper::CreateMode mode{
+        how.lifetime == Lifetime::lock ? Lifetime::ephemeral : how.lifetime,
+        how.numbered && how.lifetime != Lifetime::container};
+    return static_cast<int>(std::ranges::find(zookeeper::create_modes, mode) -
+                            zookeeper::create_modes.begin());
 }
 
 /// Discards the C library's log output, which would otherwise go to the process's standard error.
@@ -148,10 +125,7 @@ void Connection::watch(_zhandle*, int type, int state, const char* path, void* s
                                                        : State::broken;
         return leave([&heard, now] { heard.state(now); });
     }
-    const Event event = type == ZOO_CREATED_EVENT   ? Event::created
-                        : type == ZOO_DELETED_EVENT ? Event::removed
-                        : type == ZOO_CHANGED_EVENT ? Event::data_changed
-                                                    : Event::children_changed;
+    const auto event = static_cast<Event>(type);
     leave([&heard, event, where = connection.strip_chroot(path)] { heard.event(event, where); });
 }
 

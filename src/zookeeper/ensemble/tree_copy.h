@@ -21,6 +21,7 @@
 
 #include "registry/tree.h"
 #include "zookeeper/ensemble/answer.h"
+#include "zookeeper/server/protocol.h"
 
 namespace quorate::ensemble {
 
@@ -31,7 +32,7 @@ struct Read {
     auto operator<=>(const Read&) const = default;
 };
 
-enum class Event : std::uint8_t { created, removed, data_changed, children_changed };
+using zookeeper::Event;
 
 class TreeCopy {
 public:

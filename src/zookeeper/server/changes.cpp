@@ -12,17 +12,6 @@ namespace {
 
 constexpr std::int64_t longest_life_ms = 0xff'ffff'ffff;
 
-/// ZooKeeper's create modes, with their wire values.
-enum CreateMode : std::int32_t {
-    persistent,
-    ephemeral,
-    persistent_numbered,
-    ephemeral_numbered,
-    container,
-    expiring,
-    expiring_numbered,
-};
-
 struct PartRead {
     Code refused = Code::ok;
     registry::Part part;
@@ -31,21 +20,6 @@ struct PartRead {
 bool is_setting(Operation operation) {
     return operation == Operation::set_data || operation == Operation::set_access ||
            operation == Operation::set_stat;
-}
-
-registry::Lifetime lifetime_of(std::int32_t mode) {
-    switch (mode) {
-        case ephemeral:
-        case ephemeral_numbered:
-            return registry::Lifetime::ephemeral;
-        case container:
-            return registry::Lifetime::container;
-        case expiring:
-        case expiring_numbered:
-            return registry::Lifetime::expiring;
-        default:
-            return registry::Lifetime::persistent;
-    }
 }
 
 /// Reads the expected version of a conditional operation. Versions of 2^31 and above appear to
@@ -90,14 +64,12 @@ PartRead read_create(Operation operation, RecordReader& reader, const ClientRigh
     const std::int64_t life_ms =
         operation == Operation::create_expiring ? reader.long_number() : std::int64_t{-1};
     if (reader.broken()) return {Code::unreadable, {}};
-    create.lifetime = lifetime_of(mode);
-    create.numbered =
-        mode == persistent_numbered || mode == ephemeral_numbered || mode == expiring_numbered;
+    if (mode < 0 || mode >= std::ssize(create_modes)) return {Code::bad_arguments, {}};
+    create.lifetime = create_modes[static_cast<std::size_t>(mode)].lifetime;
+    create.numbered = create_modes[static_cast<std::size_t>(mode)].numbered;
     const bool expires = create.lifetime == registry::Lifetime::expiring;
     const bool life_fits = expires ? life_ms > 0 && life_ms <= longest_life_ms : life_ms < 0;
-    if (mode < persistent || mode > expiring_numbered || !life_fits) {
-        return {Code::bad_arguments, {}};
-    }
+    if (!life_fits) return {Code::bad_arguments, {}};
     if (expires) create.expires_after_ms = static_cast<std::uint64_t>(life_ms);
     if (registry::find_excess_in_path(create.path)) return {Code::bad_arguments, {}};
     if (!access) return {Code::unusable_access_list, {}};

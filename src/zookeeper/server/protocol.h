@@ -1,10 +1,13 @@
 // Opcodes, error codes and other constants of the ZooKeeper client protocol.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "quorate/result.h"
+#include "registry/node.h"
 
 namespace quorate::zookeeper {
 
@@ -89,28 +92,36 @@ inline constexpr std::uint64_t unknown_zxid = ~std::uint64_t{0};
 inline constexpr std::size_t longest_frame = 0xfffff;
 inline constexpr std::int32_t password_bytes = 16;
 
+struct CreateMode {
+    registry::Lifetime lifetime;
+    bool numbered;
+    bool operator==(const CreateMode&) const = default;
+};
+/// Indexed by the mode's wire value.
+inline constexpr std::array<CreateMode, 7> create_modes = {{
+    {registry::Lifetime::persistent, false},
+    {registry::Lifetime::ephemeral, false},
+    {registry::Lifetime::persistent, true},
+    {registry::Lifetime::ephemeral, true},
+    {registry::Lifetime::container, false},
+    {registry::Lifetime::expiring, false},
+    {registry::Lifetime::expiring, true},
+}};
+
+/// The errors that mean the same in the registry and in ZooKeeper.
+inline constexpr std::pair<ErrorCode, Code> same_errors[] = {
+    {ErrorCode::no_node, Code::no_node},     {ErrorCode::node_exists, Code::node_exists},
+    {ErrorCode::not_empty, Code::not_empty}, {ErrorCode::bad_version, Code::bad_version},
+    {ErrorCode::no_access, Code::no_access}, {ErrorCode::ephemeral_parent, Code::ephemeral_parent}};
+
 /// Returns the ZooKeeper error code for a registry error, or bad_arguments if none corresponds.
-inline Code code_of(ErrorCode code) {
-    switch (code) {
-        case ErrorCode::no_node:
-            return Code::no_node;
-        case ErrorCode::node_exists:
-            return Code::node_exists;
-        case ErrorCode::not_empty:
-            return Code::not_empty;
-        case ErrorCode::bad_version:
-            return Code::bad_version;
-        case ErrorCode::no_access:
-            return Code::no_access;
-        case ErrorCode::ephemeral_parent:
-            return Code::ephemeral_parent;
-        case ErrorCode::session_lost:
-            return Code::session_over;
-        case ErrorCode::refused:  // the group's protocol level lacks the operation
-            return Code::unknown_operation;
-        default:
-            return Code::bad_arguments;
+inline Code code_of(ErrorCode error) {
+    for (const auto& [same, code] : same_errors) {
+        if (same == error) return code;
     }
+    if (error == ErrorCode::session_lost) return Code::session_over;
+    // `refused` means that the group's protocol level lacks the operation.
+    return error == ErrorCode::refused ? Code::unknown_operation : Code::bad_arguments;
 }
 
 }  // namespace quorate::zookeeper

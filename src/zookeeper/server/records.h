@@ -80,6 +80,9 @@ public:
 
     void number(std::int32_t value) { put(static_cast<std::uint32_t>(value)); }
     void long_number(std::int64_t value) { put(static_cast<std::uint64_t>(value)); }
+    /// The protocol has no unsigned types, so large values appear as negative numbers.
+    void unsigned_number(std::uint32_t value) { put(value); }
+    void unsigned_long(std::uint64_t value) { put(value); }
     void flag(bool value) { to_ += static_cast<char>(value); }
     /// Writes a string or a buffer, prefixed with its length.
     void bytes(std::string_view value) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/buffer.h"
+#include "zookeeper/server/answer_writer.h"
 
 namespace quorate::zookeeper {
 
@@ -139,15 +140,11 @@ void Server::send_watch_event(ConnectionId connection, Event event, std::string_
     if (client.state != Client::State::is_served) return;
     // To clients the config znode has always existed, so report its creation as a data change.
     if (event == Event::created && path == VisibleTree::config_path) event = Event::data_changed;
-    RecordWriter writer(client.out);
-    const std::size_t frame = writer.begin_frame();
-    writer.number(event_xid);
-    writer.long_number(static_cast<std::int64_t>(at));
-    writer.number(static_cast<std::int32_t>(Code::ok));
-    writer.number(static_cast<std::int32_t>(event));
-    writer.number(connected_state);
-    writer.bytes(path);
-    writer.end_frame(frame);
+    AnswerWriter writer(client.out, event_xid, at);
+    writer.body().number(static_cast<std::int32_t>(event));
+    writer.body().number(connected_state);
+    writer.body().bytes(path);
+    writer.end(Code::ok);
     ++client.stats.sent;
     ++stats_.sent;
     if (client.waiting() > settings_.most_bytes_waiting + settings_.most_request_bytes) {

@@ -68,23 +68,17 @@ std::size_t VisibleTree::count_below(const Node& node, std::string_view path) co
 
 void write_stat(const registry::Stat& stat, std::size_t more_children, RecordWriter& writer) {
     const auto more = static_cast<std::uint32_t>(more_children);
-    const auto number = [&](std::uint32_t value) {
-        writer.number(static_cast<std::int32_t>(value));
-    };
-    const auto long_number = [&](std::uint64_t value) {
-        writer.long_number(static_cast<std::int64_t>(value));
-    };
-    long_number(stat.created_at);
-    long_number(stat.changed_at);
+    writer.unsigned_long(stat.created_at);
+    writer.unsigned_long(stat.changed_at);
     writer.long_number(stat.created_ms);
     writer.long_number(stat.changed_ms);
-    number(stat.version);
-    number(stat.children_version - more);
-    number(stat.access_version);
-    long_number(stat.session);
-    number(stat.data_bytes);
-    number(stat.children + more);
-    long_number(stat.children_at);
+    writer.unsigned_number(stat.version);
+    writer.unsigned_number(stat.children_version - more);
+    writer.unsigned_number(stat.access_version);
+    writer.unsigned_long(stat.session);
+    writer.unsigned_number(stat.data_bytes);
+    writer.unsigned_number(stat.children + more);
+    writer.unsigned_long(stat.children_at);
 }
 
 }  // namespace quorate::zookeeper
