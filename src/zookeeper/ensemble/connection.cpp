@@ -9,6 +9,7 @@
 
 #include "io/spare.h"
 #include "io/standard_descriptors.h"
+#include "support/milliseconds.h"
 
 namespace quorate::ensemble {
 
@@ -76,8 +77,7 @@ struct Connection::Call {
 Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const OwnUser& own,
                        Callbacks heard)
     : address_(std::move(address)), inbox_(inbox), own_(own), heard_(std::move(heard)) {
-    const auto timeout_ms =
-        static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
+    const auto timeout_ms = static_cast<int>(support::whole_ms(timeout));
     // The C library aborts if it cannot start its threads, so check first. On failure ready()
     // returns false, and the Client retries later.
     if (!io::try_threads(library_threads, "the ZooKeeper client")) return;
@@ -138,87 +138,62 @@ Connection::Call& Connection::begin(Then then) {
 }
 
 void Connection::begun(Call& call, int code) {
-    if (code != ZOK) end(call, code);
+    if (code != ZOK) end(code, nullptr, &call);
 }
 
-void Connection::end(const void* call, int code) {
-    Call& ended = Call::of(call);
-    ended.connection->end(ended, code);
-}
-
-void Connection::end(Call& call, int code) {
+void Connection::end(int code, const ::Stat* stat, const void* call) {
+    Connection& connection = *Call::of(call).connection;
     std::shared_ptr<Call> ended;
     {
-        const std::scoped_lock lock(mutex_);
-        ended = std::move(calls_.extract(&call).mapped());
+        const std::scoped_lock lock(connection.mutex_);
+        ended = std::move(connection.calls_.extract(&Call::of(call)).mapped());
     }
     ended->answer.error = error_of(code);
-    inbox_.leave([lives = std::weak_ptr(lives_), ended] {
+    if (stat != nullptr) ended->answer.stat = stat_of(*stat);
+    connection.inbox_.leave([lives = std::weak_ptr(connection.lives_), ended] {
         if (!lives.expired()) ended->then(ended->answer);
     });
 }
 
 void Connection::read(const Read& read, Then then) {
+    const auto on_data = [](int code, const char* data, int size, const ::Stat* stat,
+                            const void* call) {
+        Answer& answer = Call::of(call).answer;
+        answer.lacks_data = size < 0;
+        if (size > 0) answer.data.assign(data, size);
+        end(code, stat, call);
+    };
+    const auto on_children = [](int code, const String_vector* names, const ::Stat* stat,
+                                const void* call) {
+        if (names != nullptr)
+            Call::of(call).answer.names.assign(names->data, names->data + names->count);
+        end(code, stat, call);
+    };
+    const auto on_access = [](int code, ACL_vector* list, ::Stat* stat, const void* call) {
+        Call& asked = Call::of(call);
+        if (list != nullptr) asked.answer.access = read_access(*list, asked.connection->own_);
+        end(code, stat, call);
+    };
     const std::string path = add_chroot(read.path);
     Call& call = begin(std::move(then));
     switch (read.what) {
         case Read::What::data:
-            return begun(call, zoo_aget(
-                                   handle_, path.c_str(), 1,
-                                   [](int code, const char* data, int size, const ::Stat* stat,
-                                      const void* asked) {
-                                       Answer& answer = Call::of(asked).answer;
-                                       answer.lacks_data = size < 0;
-                                       if (size > 0) answer.data.assign(data, size);
-                                       if (stat != nullptr) answer.stat = stat_of(*stat);
-                                       end(asked, code);
-                                   },
-                                   &call));
+            return begun(call, zoo_aget(handle_, path.c_str(), 1, on_data, &call));
         case Read::What::children:
-            return begun(call, zoo_aget_children2(
-                                   handle_, path.c_str(), 1,
-                                   [](int code, const String_vector* names, const ::Stat* stat,
-                                      const void* asked) {
-                                       Answer& answer = Call::of(asked).answer;
-                                       if (names != nullptr) {
-                                           answer.names.assign(names->data,
-                                                               names->data + names->count);
-                                       }
-                                       if (stat != nullptr) answer.stat = stat_of(*stat);
-                                       end(asked, code);
-                                   },
-                                   &call));
+            return begun(call, zoo_aget_children2(handle_, path.c_str(), 1, on_children, &call));
         case Read::What::access:
-            return begun(call, zoo_aget_acl(
-                                   handle_, path.c_str(),
-                                   [](int code, ACL_vector* list, ::Stat* stat, const void* asked) {
-                                       Call& asked_for = Call::of(asked);
-                                       if (list != nullptr) {
-                                           asked_for.answer.access =
-                                               read_access(*list, asked_for.connection->own_);
-                                       }
-                                       if (stat != nullptr) asked_for.answer.stat = stat_of(*stat);
-                                       end(asked, code);
-                                   },
-                                   &call));
+            return begun(call, zoo_aget_acl(handle_, path.c_str(), on_access, &call));
         case Read::What::stat:
-            return begun(call, zoo_aexists(
-                                   handle_, path.c_str(), 1,
-                                   [](int code, const ::Stat* stat, const void* asked) {
-                                       if (stat != nullptr) {
-                                           Call::of(asked).answer.stat = stat_of(*stat);
-                                       }
-                                       end(asked, code);
-                                   },
-                                   &call));
+            return begun(call, zoo_aexists(handle_, path.c_str(), 1, &Connection::end, &call));
     }
 }
 
 void Connection::sync(Then then) {
     Call& call = begin(std::move(then));
-    begun(call, zoo_async(
-                    handle_, add_chroot("/").c_str(),
-                    [](int code, const char*, const void* asked) { end(asked, code); }, &call));
+    begun(call,
+          zoo_async(
+              handle_, add_chroot("/").c_str(),
+              [](int code, const char*, const void* asked) { end(code, nullptr, asked); }, &call));
 }
 
 void Connection::make_root(Then then) {
@@ -231,7 +206,8 @@ void Connection::make_root(Then then) {
         Call& call = begin(std::move(on_done));
         begun(call, zoo_acreate(
                         handle_, node.c_str(), nullptr, -1, anyone.get(), ZOO_PERSISTENT,
-                        [](int code, const char*, const void* asked) { end(asked, code); }, &call));
+                        [](int code, const char*, const void* asked) { end(code, nullptr, asked); },
+                        &call));
     };
     for (std::size_t end_of_part = path.find('/', 1); end_of_part != path.npos;
          end_of_part = path.find('/', end_of_part + 1)) {
@@ -258,7 +234,7 @@ void Connection::end_one(int code, const ::Stat* stat, const void* call) {
     DoneOperation& done = Call::of(call).answer.operations.front();
     done.error = error_of(code);
     if (stat != nullptr) done.stat = stat_of(*stat);
-    end(call, code);
+    end(code, nullptr, call);
 }
 
 void Connection::change_one(const Operation& operation, Call& call) {
@@ -340,7 +316,7 @@ void Connection::change_several(std::span<const Operation> operations, Call& cal
             if (!path.empty()) one.path = asked_for.connection->strip_chroot(path);
             one.stat = stat_of(asked_for.stats[i]);
         }
-        end(asked, code);
+        end(code, nullptr, asked);
     };
     begun(call, zoo_amulti(handle_, static_cast<int>(count), all.data(), call.results.data(), done,
                            &call));

@@ -70,9 +70,9 @@ private:
     static void watch(_zhandle* handle, int type, int state, const char* path, void* self);
     Call& begin(Then then);
     /// Completes `call` with an error if `code` shows that the library rejected the request.
-    void begun(Call& call, int code);
-    static void end(const void* call, int code);
-    void end(Call& call, int code);
+    static void begun(Call& call, int code);
+    /// Completes `call`. `stat` is null if the response has none.
+    static void end(int code, const ::Stat* stat, const void* call);
     static void end_one(int code, const ::Stat* stat, const void* call);
     void change_one(const Operation& operation, Call& call);
     void change_several(std::span<const Operation> operations, Call& call);
