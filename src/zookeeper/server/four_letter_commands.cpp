@@ -55,6 +55,7 @@ std::string FourLetterCommands::answer(std::string_view word) const {
     // orchestrator restarts a server that fails this check. It might also wait for the first server
     // to pass before it starts the second, which the quorum needs.
     if (word == "ruok") return "imok";
+    const std::string version(like_version);
     const auto& allowed = server_.settings_.words;
     // Clients in read-only mode send "isro" to find a server that accepts writes again.
     const bool may_be_asked =
@@ -69,25 +70,25 @@ std::string FourLetterCommands::answer(std::string_view word) const {
         return "This ZooKeeper instance is not currently serving requests\n";
     }
     if (word == "isro") return "rw";
-    if (word == "srvr") return "Zookeeper version: " + version() + '\n' + state();
+    if (word == "srvr") return "Zookeeper version: " + version + '\n' + state();
     if (word == "stat") {
-        return "Zookeeper version: " + version() + "\nClients:\n" + connections(false) + '\n' +
+        return "Zookeeper version: " + version + "\nClients:\n" + connections(false) + '\n' +
                state();
     }
     if (word == "mntr") return metrics();
-    if (word == "envi") return "Environment:\nzookeeper.version=" + version() + '\n';
+    if (word == "envi") return "Environment:\nzookeeper.version=" + version + '\n';
     if (word == "conf") return settings();
     if (word == "cons") return connections(true) + '\n';
     if (word == "wchs") return watches();
     if (word == "wchc") return watches_by_session() + '\n';
     if (word == "wchp") return watches_by_path() + '\n';
     if (word == "dump") return sessions();
-    reset_stats(word == "crst");
-    return word == "crst" ? "Connection stats reset.\n" : "Server stats reset.\n";
-}
-
-std::string FourLetterCommands::version() const {
-    return std::string(like_version);
+    if (word == "srst") {
+        server_.stats_ = {};
+        return "Server stats reset.\n";
+    }
+    for (const auto& [id, client] : server_.clients_) client->stats = {};
+    return "Connection stats reset.\n";
 }
 
 std::string FourLetterCommands::mode() const {
@@ -104,18 +105,14 @@ std::string FourLetterCommands::mode() const {
     return "standalone";
 }
 
-std::string FourLetterCommands::latencies() const {
-    const TrafficStats& stats = server_.stats_;
-    return ms_text(stats.least) + '/' + average_ms(stats) + '/' + ms_text(stats.most);
-}
-
 std::string FourLetterCommands::state() const {
     std::size_t under_way = 0;
     for (const auto& [id, client] : server_.clients_) under_way += client->under_way.size();
     const registry::Node& root = server_.store_.tree().root();
-    return "Latency min/avg/max: " + latencies() +
-           "\nReceived: " + std::to_string(server_.stats_.received) +
-           "\nSent: " + std::to_string(server_.stats_.sent) +
+    const TrafficStats& stats = server_.stats_;
+    return "Latency min/avg/max: " + ms_text(stats.least) + '/' + average_ms(stats) + '/' +
+           ms_text(stats.most) + "\nReceived: " + std::to_string(stats.received) +
+           "\nSent: " + std::to_string(stats.sent) +
            "\nConnections: " + std::to_string(server_.clients_.size()) +
            "\nOutstanding: " + std::to_string(under_way) +
            "\nZxid: " + hexadecimal(server_.store_.changed_at()) + "\nMode: " + mode() +
@@ -123,7 +120,8 @@ std::string FourLetterCommands::state() const {
 }
 
 std::string FourLetterCommands::metrics() const {
-    std::string text = "zk_version\t" + version() + "\nzk_server_state\t" + mode() + '\n';
+    std::string text =
+        "zk_version\t" + std::string(like_version) + "\nzk_server_state\t" + mode() + '\n';
     // Metric collectors expect a decimal fraction in every average, and integers everywhere else.
     const auto add = [&](const std::string& name, double value) {
         text += "zk_" + name + '\t' +
@@ -221,14 +219,6 @@ std::string FourLetterCommands::sessions() const {
         for (const std::string& path : paths) text += '\t' + path + '\n';
     }
     return text;
-}
-
-void FourLetterCommands::reset_stats(bool of_connections) const {
-    if (!of_connections) {
-        server_.stats_ = {};
-        return;
-    }
-    for (const auto& [id, client] : server_.clients_) client->stats = {};
 }
 
 }  // namespace quorate::zookeeper

@@ -21,9 +21,7 @@ public:
     std::string answer(std::string_view word) const;
 
 private:
-    std::string version() const;
     std::string mode() const;
-    std::string latencies() const;
     /// Returns the final lines of the responses to `srvr` and `stat`.
     std::string state() const;
     // Each of these functions builds the response to the four-letter command named beside it.
@@ -34,7 +32,6 @@ private:
     std::string watches_by_session() const;         ///< wchc
     std::string watches_by_path() const;            ///< wchp
     std::string sessions() const;                   ///< dump, which scans the whole tree
-    void reset_stats(bool of_connections) const;
 
     Server& server_;
 };

@@ -106,20 +106,16 @@ Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
     return Code::ok;
 }
 
-void Reads::write_children(const Found& found, RecordWriter& writer) const {
-    const std::size_t count =
-        found.node->children.size() + seen.builtin_children(*found.node, found.path);
-    writer.number(static_cast<std::int32_t>(count));
-    seen.each_child(*found.node, found.path, [&](std::string_view name) { writer.bytes(name); });
-}
-
 Code Reads::get_children(bool with_stat, RecordReader& reader, RecordWriter& writer) const {
     const Found found = find(reader, registry::may_read);
     const bool watch = reader.flag();
     if (reader.broken()) return Code::unreadable;
     if (found.code != Code::ok) return found.code;
     if (watch) watches.add(found.path, connection, Watches::children);
-    write_children(found, writer);
+    const std::size_t count =
+        found.node->children.size() + seen.builtin_children(*found.node, found.path);
+    writer.number(static_cast<std::int32_t>(count));
+    seen.each_child(*found.node, found.path, [&](std::string_view name) { writer.bytes(name); });
     if (with_stat) write_stat_of(found, writer);
     return Code::ok;
 }

@@ -42,7 +42,6 @@ private:
     };
     Found find(RecordReader& reader, std::uint8_t rights) const;
     void write_stat_of(const Found& found, RecordWriter& writer) const;
-    void write_children(const Found& found, RecordWriter& writer) const;
 
     Code exists(RecordReader& reader, RecordWriter& writer) const;
     Code get_data(RecordReader& reader, RecordWriter& writer) const;

@@ -5,23 +5,9 @@ namespace quorate::zookeeper {
 
 namespace {
 
-/// Converts the protocol's WatcherType to a mask of Watches::Kind. Returns 0 for an unknown type.
-std::uint8_t kinds_of_watch(std::int32_t type) {
-    switch (type) {
-        case 1:
-            return Watches::children;
-        case 2:
-            return Watches::data;
-        case 3:
-            return Watches::all_kinds;
-        case 4:
-            return Watches::persistent;
-        case 5:
-            return Watches::recursive;
-        default:
-            return 0;
-    }
-}
+/// The mask of Watches::Kind for each value of the protocol's WatcherType, which starts at 1.
+constexpr std::array<std::uint8_t, 5> kinds_of_watch = {
+    Watches::children, Watches::data, Watches::all_kinds, Watches::persistent, Watches::recursive};
 
 }  // namespace
 
@@ -36,8 +22,9 @@ Code Reads::add_watch(RecordReader& reader, RecordWriter& writer) const {
 
 Code Reads::check_or_remove_watch(bool remove, RecordReader& reader) const {
     const std::string_view path = reader.string();
-    const std::uint8_t kinds = kinds_of_watch(reader.number());
-    if (reader.broken() || kinds == 0) return Code::unreadable;
+    const std::int32_t type = reader.number();
+    if (reader.broken() || type < 1 || type > std::ssize(kinds_of_watch)) return Code::unreadable;
+    const std::uint8_t kinds = kinds_of_watch[static_cast<std::size_t>(type) - 1];
     const bool was_there =
         remove ? watches.remove(path, connection, kinds) : watches.has(path, connection, kinds);
     return was_there ? Code::ok : Code::no_watch;

@@ -95,30 +95,21 @@ Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t por
                                         std::to_string(port).c_str(), AI_PASSIVE | AI_NUMERICSERV,
                                         host.empty() ? AF_INET6 : AF_UNSPEC);
     if (!lookup) return cannot_listen(host, port, lookup.error());
-    const addrinfo* const found = &lookup.first();
+    const addrinfo& found = lookup.first();
     Descriptor socket(
-        [&] { return ::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
-    sockaddr_storage any_v4{};
-    any_v4.ss_family = AF_INET;
-    const sockaddr* address = found->ai_addr;
-    socklen_t length = found->ai_addrlen;
-    if (socket.get() < 0 && host.empty()) {
-        socket = Descriptor(
-            [] { return ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
-        reinterpret_cast<sockaddr_in&>(any_v4).sin_port = htons(port);
-        address = reinterpret_cast<const sockaddr*>(&any_v4);
-        length = sizeof(sockaddr_in);
-    }
+        [&] { return ::socket(found.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    if (socket.get() < 0 && host.empty()) return listen("0.0.0.0", port, std::move(tls));
     if (socket.get() < 0) return cannot_listen(host, port, std::strerror(errno));
     const int on = 1;
     const int off = 0;
     setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (address->sa_family == AF_INET6) {
+    if (found.ai_family == AF_INET6) {
         setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     }
     sockaddr_storage own{};
     socklen_t own_length = sizeof own;
-    if (bind(socket.get(), address, length) != 0 || ::listen(socket.get(), SOMAXCONN) != 0 ||
+    if (bind(socket.get(), found.ai_addr, found.ai_addrlen) != 0 ||
+        ::listen(socket.get(), SOMAXCONN) != 0 ||
         getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own), &own_length) != 0) {
         return cannot_listen(host, port, std::strerror(errno));
     }

@@ -74,17 +74,10 @@ const char* describe_failure(const SSL* stream) {
 
 }  // namespace
 
-void TlsContext::Free::operator()(ssl_ctx_st* context) const {
-    SSL_CTX_free(context);
-}
-void TlsStream::Free::operator()(ssl_st* stream) const {
-    SSL_free(stream);
-}
-
 Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& settings) {
     using Certificates = ServeTls::Certificates;
     auto loaded = std::make_shared<TlsContext>();
-    loaded->context_.reset(SSL_CTX_new(TLS_server_method()));
+    loaded->context_.reset(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
     SSL_CTX* const context = loaded->context_.get();
     if (context == nullptr) return unusable("OpenSSL", "the TLS library", take_openssl_error());
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
@@ -119,7 +112,8 @@ bool TlsContext::is_valid_now() const {
            X509_cmp_current_time(X509_get0_notAfter(own)) > 0;
 }
 
-TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.context_.get())) {
+TlsStream::TlsStream(const TlsContext& context)
+    : stream_(SSL_new(context.context_.get()), SSL_free) {
     if (!stream_) return;  // out of memory; take() will return false
     SSL_set_bio(stream_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_accept_state(stream_.get());
@@ -175,8 +169,6 @@ std::optional<CertificateName> TlsStream::find_client() const {
 
 #else
 
-void TlsContext::Free::operator()(ssl_ctx_st*) const {}
-void TlsStream::Free::operator()(ssl_st*) const {}
 Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls&) {
     return Error{ErrorCode::bad_argument,
                  "TLS is not available: Quorate was built without OpenSSL"};

@@ -36,10 +36,7 @@ public:
 
 private:
     friend class TlsStream;
-    struct Free {
-        void operator()(ssl_ctx_st* context) const;
-    };
-    std::unique_ptr<ssl_ctx_st, Free> context_;
+    std::shared_ptr<ssl_ctx_st> context_;
 };
 
 class TlsStream {
@@ -65,12 +62,9 @@ public:
     std::optional<CertificateName> find_client() const;
 
 private:
-    struct Free {
-        void operator()(ssl_st* stream) const;
-    };
     void collect();
 
-    std::unique_ptr<ssl_st, Free> stream_;
+    std::unique_ptr<ssl_st, void (*)(ssl_st*)> stream_{nullptr, nullptr};
     std::string out_;  ///< Encrypted output. Bytes from offset `written_` on are not yet sent.
     std::size_t written_ = 0;
     std::string_view failure_;

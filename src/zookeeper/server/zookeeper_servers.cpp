@@ -1,10 +1,9 @@
 #include "quorate/zookeeper_servers.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <optional>
 
+#include "support/hex.h"
 #include "support/number.h"
 #include "support/safe_text.h"
 #include "zookeeper/server/lists.h"
@@ -107,10 +106,8 @@ std::string to_string(const EnsembleConfig& ensemble) {
         }
         text += '\n';
     }
-    if (text.empty()) return text;
-    std::array<char, 16> digits{};
-    char* const end = std::to_chars(digits.begin(), digits.end(), ensemble.version, 16).ptr;
-    return text + "version=" + std::string(digits.begin(), end);
+    if (!text.empty()) support::append_hex(text += "version=", ensemble.version, 1);
+    return text;
 }
 
 std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
