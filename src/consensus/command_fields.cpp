@@ -1,6 +1,6 @@
-#include "consensus/command_fields.h"
-
+// Describes the commands of the log.
 #include "base/text.h"
+#include "consensus/commands.h"
 #include "consensus/machine_fields.h"
 #include "consensus/registry_parts.h"
 #include "consensus/shared_fields.h"
@@ -75,7 +75,8 @@ void describe(Fields<schema_log::Stamp> fields, Stamp& stamp) {
     FIELD(StrayedNs, stamp.strayed, valid_time);
 }
 
-void describe(Fields<schema_log::OpenPoll> fields, OpenPoll& open, bool has_voters) {
+template <Mode mode>
+void describe(Fields<schema_log::OpenPoll, mode> fields, OpenPoll& open, bool has_voters) {
     ID(Poll, open.poll, required);
     ID(Requester, open.requester, required);
     FIELD(Request, open.request);
@@ -96,7 +97,8 @@ void describe(Fields<schema_log::OpenPoll> fields, OpenPoll& open, bool has_vote
     RECORD(Action, *open.action);
 }
 
-void describe(Fields<schema_log::Propose> fields, OpenPoll& open, bool has_voters) {
+template <Mode mode>
+void describe(Fields<schema_log::Propose, mode> fields, OpenPoll& open, bool has_voters) {
     ProposalTerms& terms = fields.reads() ? open.proposal.emplace() : *open.proposal;
     FIELD(Machine, terms.machine, base::is_identifier);
     FIELD(TimestampNs, terms.timestamp_ns);
@@ -108,7 +110,8 @@ void describe(Fields<schema_log::Propose> fields, OpenPoll& open, bool has_voter
 }
 
 /// A poll has five encodings, because each of its later features needs a newer protocol level.
-void describe_poll(Fields<schema_log::Command>& fields, OpenPoll& open) {
+template <Mode mode>
+void describe_poll(Fields<schema_log::Command, mode> fields, OpenPoll& open) {
     const auto& encoded_as = fields.reader;
     const bool has_voters = !open.voters.empty();
     if (encoded_as.isProposeWithVoters() || (open.proposal && has_voters))
@@ -129,7 +132,8 @@ bool opens_poll(schema_log::Command::Reader command) {
            command.isOpenPollWithVoters() || command.isProposeWithVoters();
 }
 
-void describe(Fields<schema_log::CastVote> fields, CastVote& vote) {
+template <Mode mode>
+void describe(Fields<schema_log::CastVote, mode> fields, CastVote& vote) {
     FIELD(Abstains, vote.abstains);
     if (vote.abstains) {  // schema/log.capnp explains why the ids are swapped.
         ID(Poll, vote.voter, required);
@@ -156,13 +160,15 @@ void describe(Fields<schema_log::CancelAction> fields, CancelAction& cancel) {
 
 // ---- the registry and its clients ----
 
-void describe(Fields<schema_log::Turn> fields, Turn& turn) {
+template <Mode mode>
+void describe(Fields<schema_log::Turn, mode> fields, Turn& turn) {
     FIELD(Session, turn.session);
     FIELD(Link, turn.link);
     FIELD(Number, turn.number);
 }
 
-void describe(Fields<schema_log::ChangeRegistry> fields, ChangeRegistry& change) {
+template <Mode mode>
+void describe(Fields<schema_log::ChangeRegistry, mode> fields, ChangeRegistry& change) {
     ID(From, change.from, required);
     FIELD(Request, change.request);
     FIELD(SettledBelow, change.settled_below);
@@ -201,20 +207,8 @@ void describe(Fields<schema_log::CloseSession> fields, CloseClient& close) {
     RECORD(Turn, close.turn);
 }
 
-}  // namespace
-
-void describe(Fields<schema_log::Command> fields, Command& command) {
-    constexpr std::uint16_t command_version = 1;
-    std::uint16_t version = command_version;
-    FIELD(Version, version);
-    require(version == command_version, "unsupported version");
-
-    // The most frequent commands come first.
-    if (auto* vote = CASE(CastVote, CastVote, command)) return RECORD(CastVote, *vote);
-    if (auto* change = CASE(ChangeRegistry, ChangeRegistry, command))
-        return RECORD(ChangeRegistry, *change);
-    if (auto* open = select_case<OpenPoll>(fields, command, opens_poll(fields.reader)))
-        return describe_poll(fields, *open);
+/// Ordered messages are frequent too, but have a faster path (ordered_bytes.h).
+void describe_rare(Fields<schema_log::Command> fields, Command& command) {
     if (auto* message = CASE(Ordered, OrderedMessage, command)) return RECORD(Ordered, *message);
     if (auto* join = CASE(Join, Join, command)) return RECORD(Join, join->member);
     if (auto* leave = CASE(Leave, Leave, command)) return RECORD(Leave, *leave);
@@ -239,6 +233,44 @@ void describe(Fields<schema_log::Command> fields, Command& command) {
     if (auto* raise = CASE(MoveOn, RaiseLevel, command)) return FIELD(MoveOn, raise->level);
     if (auto* raise = CASE(RaiseEpoch, RaiseEpoch, command)) return FIELD(RaiseEpoch, raise->epoch);
     reject("unknown kind of command");
+}
+
+}  // namespace
+
+template <Mode mode>
+void describe(Fields<schema_log::Command, mode> fields, Command& command) {
+    constexpr std::uint16_t command_version = 1;
+    std::uint16_t version = command_version;
+    FIELD(Version, version);
+    require(version == command_version, "unsupported version");
+    if (auto* vote = CASE(CastVote, CastVote, command)) return RECORD(CastVote, *vote);
+    if (auto* change = CASE(ChangeRegistry, ChangeRegistry, command))
+        return RECORD(ChangeRegistry, *change);
+    if (auto* open = select_case<OpenPoll>(fields, command, opens_poll(fields.reader)))
+        return describe_poll(fields, *open);
+    describe_rare(fields, command);
+}
+
+Payload encode_by_schema(const Command& command) {
+    FlatBuilder message(1 + record_words<schema_log::Command>(command));
+    write_record(message.initRoot<schema_log::Command>(), command);
+    return message.finish();
+}
+
+Result<Command> decode_by_schema(const Payload& bytes) {
+    try {
+        const Payload aligned = align(bytes);
+        FlatReader message(aligned.view());
+        Command command;
+        read_record(message.root<schema_log::Command>(), aligned.owner(), command);
+        return command;
+    } catch (const Invalid& invalid) {
+        return Error{ErrorCode::bad_argument,
+                     std::string("cannot decode the log entry: ") + invalid.what};
+    } catch (const kj::Exception&) {
+        return Error{ErrorCode::bad_argument,
+                     "cannot decode the log entry: malformed Cap'n Proto message"};
+    }
 }
 
 }  // namespace quorate::consensus

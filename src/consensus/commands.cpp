@@ -1,6 +1,5 @@
 #include "consensus/commands.h"
 
-#include "consensus/command_fields.h"
 #include "consensus/ordered_bytes.h"
 
 namespace quorate::consensus {
@@ -20,34 +19,12 @@ Payload encode(const Command& command) {
     return has_ordered_bytes && ordered != nullptr ? to_bytes(*ordered) : encode_by_schema(command);
 }
 
-Payload encode_by_schema(const Command& command) {
-    FlatBuilder message(1 + record_words<schema_log::Command>(command));
-    write_record(message.initRoot<schema_log::Command>(), command);
-    return message.finish();
-}
-
 Result<Command> decode(const Payload& bytes) {
     Command command{std::in_place_type<OrderedMessage>};
     if (has_ordered_bytes && read_ordered_bytes(bytes, std::get<OrderedMessage>(command))) {
         return command;
     }
     return decode_by_schema(bytes);
-}
-
-Result<Command> decode_by_schema(const Payload& bytes) {
-    try {
-        const Payload aligned = align(bytes);
-        FlatReader message(aligned.view());
-        Command command;
-        read_record(message.root<schema_log::Command>(), aligned.owner(), command);
-        return command;
-    } catch (const Invalid& invalid) {
-        return Error{ErrorCode::bad_argument,
-                     std::string("cannot decode the log entry: ") + invalid.what};
-    } catch (const kj::Exception&) {
-        return Error{ErrorCode::bad_argument,
-                     "cannot decode the log entry: malformed Cap'n Proto message"};
-    }
 }
 
 }  // namespace quorate::consensus

@@ -15,6 +15,9 @@
 //   const record that other threads may share.
 // - Cap'n Proto allocates texts, lists and structs in the order of the description. Reordering them
 //   changes the encoded bytes, although not their meaning.
+// - The description above is compiled once, and tests at each field which pass is running. That
+//   takes about half as long again as code for one pass. The description of a frequent record is
+//   therefore a template on the Mode, and so are all descriptions that lead to it.
 //
 // This header includes Cap'n Proto, so only code that encodes or decodes should include it.
 #pragma once
@@ -82,17 +85,34 @@ Wire encoded(const Value& value, const Bound&...) {
     }
 }
 
-template <class Schema>
+// Inlining these would slow the build.
+
+template <class Text>
+[[gnu::noinline]] void assign_bytes(Text& text, std::string_view bytes) {
+    text = bytes;
+}
+
+template <class Values>
+[[gnu::noinline]] void allocate_list(Values& values, std::size_t size) {
+    values = Values(size);
+}
+
+/// The kind of a pass, if it is known at compile time.
+enum class Mode : std::uint8_t { any, read, measure, write };
+
+template <class Schema, Mode mode = Mode::any>
 struct Fields;
 
 /// One run of a description. It decodes if `owner` is set, measures if `words` is set, and
 /// otherwise encodes.
+template <Mode mode>
 struct Pass {
     const std::shared_ptr<const void>* owner = nullptr;  ///< keeps decoded payloads alive
     std::size_t* words = nullptr;
 
-    bool reads() const { return owner != nullptr; }
-    bool writes() const { return owner == nullptr && words == nullptr; }
+    bool reads() const { return mode == Mode::any ? owner != nullptr : mode == Mode::read; }
+    bool measures() const { return mode == Mode::any ? words != nullptr : mode == Mode::measure; }
+    bool writes() const { return !reads() && !measures(); }
     /// Rejects the record if the pass decodes and `condition` is false.
     void require(bool condition, const char* what) const {
         consensus::require(condition || !reads(), what);
@@ -109,12 +129,14 @@ struct Pass {
         return value.has_value();
     }
 
-    // Only the macros use the remaining functions. Inlining the larger ones would slow the build.
+    // Only the macros use the remaining functions.
 
     template <class Wire, class Value, class... Bound>
     void decode(Wire wire, const char* problem, Value& value, const Bound&... bound) const {
-        if constexpr (std::is_class_v<Wire>) {
-            assign(value, view(wire));
+        if constexpr (std::is_same_v<Value, Payload>) {
+            value = Payload(view(wire), *owner);
+        } else if constexpr (std::is_class_v<Wire>) {
+            assign_bytes(value, view(wire));
         } else if constexpr (std::is_enum_v<Wire>) {
             consensus::require(read_enum(wire, bound..., value), problem);
         } else {
@@ -122,14 +144,6 @@ struct Pass {
             value = static_cast<Value>(wire);
         }
         consensus::require((is_within(value, bound) && ...), problem);
-    }
-
-    template <class Text>
-    [[gnu::noinline]] static void assign(Text& text, std::string_view bytes) {
-        text = bytes;
-    }
-    [[gnu::noinline]] void assign(Payload& payload, std::string_view bytes) const {
-        payload = Payload(bytes, *owner);
     }
 
     template <class Value, class... Bound>
@@ -147,8 +161,8 @@ struct Pass {
     }
 
     template <class Reader, class Schema = typename Reader::Reads>
-    Fields<Schema> nested(Reader reader, typename Schema::Builder builder) const {
-        if (words != nullptr) *words += capnp::sizeInWords<Schema>();
+    Fields<Schema, mode> nested(Reader reader, typename Schema::Builder builder) const {
+        if (measures()) *words += capnp::sizeInWords<Schema>();
         return {*this, reader, builder};
     }
 
@@ -158,10 +172,10 @@ struct Pass {
         using Wire = decltype(reader[0]);
         if (reads()) {
             consensus::require(reader.size() <= max_size, problem);
-            allocate(values, reader.size());
+            allocate_list(values, reader.size());
         }
         if constexpr (std::is_class_v<Wire> && !std::is_same_v<Wire, capnp::Text::Reader>) {
-            if (words != nullptr) ++*words;  // for the list's tag
+            if (measures()) ++*words;  // for the list's tag
             for (unsigned i = 0; i < values.size(); ++i) {
                 describe(nested(reads() ? reader[i] : Wire(), writes() ? builder[i] : nullptr),
                          values[i], more...);
@@ -171,15 +185,10 @@ struct Pass {
         }
     }
 
-    template <class Values>
-    [[gnu::noinline]] static void allocate(Values& values, std::size_t size) {
-        values = Values(size);
-    }
-
     template <class Reader, class Builder, class Values, class... Bound>
     [[gnu::noinline]] void elements(Reader reader, Builder builder, const char* problem,
                                     Values& values, const Bound&... bound) const {
-        if (words != nullptr) *words += values.size();  // for each number, or pointer to a text
+        if (measures()) *words += values.size();  // for each number, or pointer to a text
         for (unsigned i = 0; i < values.size(); ++i) {
             reads()    ? decode(reader[i], problem, values[i], bound...)
             : writes() ? builder.set(i, encoded<decltype(reader[0])>(values[i]))
@@ -189,16 +198,20 @@ struct Pass {
 };
 
 /// A pass over one struct of a schema. Unless the pass decodes, `reader` returns default values.
-template <class Schema>
-struct Fields : Pass {
+template <class Schema, Mode mode>
+struct Fields : Pass<mode> {
     typename Schema::Reader reader;
     typename Schema::Builder builder;  ///< null unless writes()
+
+    operator Fields<Schema>() const requires(mode != Mode::any) {
+        return {{this->owner, this->words}, reader, builder};
+    }
 };
 
 /// Returns the alternative `Type` of `variant`, or null if it holds another. Decoding instead
 /// creates that alternative if `is_encoded`, and otherwise returns null.
-template <class Type, class Variant>
-Type* select_case(const Pass& pass, Variant& variant, bool is_encoded) {
+template <class Type, Mode mode, class Variant>
+Type* select_case(const Pass<mode>& pass, Variant& variant, bool is_encoded) {
     if (!pass.reads()) return std::get_if<Type>(&variant);
     return is_encoded ? &variant.template emplace<Type>() : nullptr;
 }
@@ -208,20 +221,20 @@ Type* select_case(const Pass& pass, Variant& variant, bool is_encoded) {
 template <class Reader, class Record, class... More>
 void read_record(Reader reader, const std::shared_ptr<const void>& owner, Record& record,
                  const More&... more) {
-    describe(Pass{.owner = &owner}.nested(reader, nullptr), record, more...);
+    describe(Pass<Mode::read>{.owner = &owner}.nested(reader, nullptr), record, more...);
 }
 
 template <class Builder, class Record, class... More>
 void write_record(Builder builder, const Record& record, const More&... more) {
-    describe(Fields<typename Builder::Builds>{{}, {}, builder}, const_cast<Record&>(record),
-             more...);
+    describe(Fields<typename Builder::Builds, Mode::write>{{}, {}, builder},
+             const_cast<Record&>(record), more...);
 }
 
 /// Returns an upper bound on the words that write_record() needs, including the struct itself.
 template <class Schema, class Record, class... More>
 std::size_t record_words(const Record& record, const More&... more) {
     std::size_t words = 0;
-    describe(Pass{.words = &words}.nested(typename Schema::Reader(), nullptr),
+    describe(Pass<Mode::measure>{.words = &words}.nested(typename Schema::Reader(), nullptr),
              const_cast<Record&>(record), more...);
     return words;
 }

@@ -39,8 +39,8 @@ void describe_properties(Fields<Schema>& fields, std::vector<Property>& properti
 }
 
 /// Describes a poll's subject, and returns whether it is an action.
-template <class Schema>
-bool describe_subject(Fields<Schema>& fields, std::optional<ActionTerms>& action) {
+template <class Schema, Mode mode>
+bool describe_subject(Fields<Schema, mode>& fields, std::optional<ActionTerms>& action) {
     Subject subject = action ? Subject::action : Subject::value;
     FIELD(Subject, subject, Subject::action);
     return fields.is_present(action, subject == Subject::action);

@@ -36,7 +36,7 @@ std::variant<Frame, DecodeError> read_frame(const Payload& words, std::string_vi
     frame.header.receiver_run = root.getReceiverRun();
     frame.header.reads_packed = root.getReadsPacked();
     require(static_cast<bool>(frame.header.sender), "missing sender id");
-    frame.body = FrameReader(words.owner(), limits).body(root.getBody());
+    FrameReader(words.owner(), limits).read_body(root.getBody(), frame.body);
     return frame;
 }
 

@@ -90,11 +90,13 @@ void describe(Fields<capn::ProposalReply> fields, ProposalReply& reply) {
     if (fields.carries(reply.reason)) FIELD(Reason, reply.reason, is_sentence);
 }
 
-void describe(Fields<capn::Sync> fields, Sync& sync) {
+template <Mode mode>
+void describe(Fields<capn::Sync, mode> fields, Sync& sync) {
     FIELD(Round, sync.round);
 }
 
-void describe(Fields<capn::SyncReply> fields, SyncReply& reply) {
+template <Mode mode>
+void describe(Fields<capn::SyncReply, mode> fields, SyncReply& reply) {
     FIELD(Round, reply.round);
     FIELD(Index, reply.index);
 }
@@ -119,13 +121,15 @@ void describe(Fields<capn::TopicFilter> fields, TopicFilter& filter) {
     LIST(Hashes, filter.hashes, TopicFilter::max_prefixes);
 }
 
-void describe(Fields<capn::BlockVersion> fields, base::BlockVersion& version) {
+template <Mode mode>
+void describe(Fields<capn::BlockVersion, mode> fields, base::BlockVersion& version) {
     FIELD(Epoch, version.token.epoch, max_epoch);
     FIELD(Term, version.token.term);
     FIELD(Sequence, version.sequence, max_counter);
 }
 
-void describe(Fields<capn::MirrorRequest> fields, MirrorRequest& request) {
+template <Mode mode>
+void describe(Fields<capn::MirrorRequest, mode> fields, MirrorRequest& request) {
     FIELD(Name, request.name, base::is_identifier);
     RECORD(Newest, request.newest);
     FIELD(Capacity, request.capacity);
@@ -135,7 +139,8 @@ void describe(Fields<capn::MirrorRequest> fields, MirrorRequest& request) {
     FIELD(Piece, request.piece);
 }
 
-void describe(Fields<capn::MirrorBlock> fields, MirrorBlock& block) {
+template <Mode mode>
+void describe(Fields<capn::MirrorBlock, mode> fields, MirrorBlock& block) {
     FIELD(Name, block.name, base::is_identifier);
     RECORD(Version, block.version);
     FIELD(PublishedNs, block.published, clock_reading);
@@ -147,15 +152,7 @@ void describe(Fields<capn::MirrorBlock> fields, MirrorBlock& block) {
     FIELD(Data, block.data, block.size - block.offset);
 }
 
-}  // namespace
-
-void describe(Fields<capn::Frame::Body> fields, Body& body, const DecodeLimits& limits) {
-    // The most frequent bodies come first.
-    if (auto* block = CASE(MirrorBlock, MirrorBlock, body)) return RECORD(MirrorBlock, *block);
-    if (auto* request = CASE(MirrorRequest, MirrorRequest, body))
-        return RECORD(MirrorRequest, *request);
-    if (auto* sync = CASE(Sync, Sync, body)) return RECORD(Sync, *sync);
-    if (auto* reply = CASE(SyncReply, SyncReply, body)) return RECORD(SyncReply, *reply);
+void describe_rare(Fields<capn::Frame::Body> fields, Body& body, const DecodeLimits& limits) {
     if (auto* hello = CASE(Hello, Hello, body)) return RECORD(Hello, *hello, limits);
     if (auto* reply = CASE(HelloReply, HelloReply, body)) return RECORD(HelloReply, *reply, limits);
     if (auto* beacon = CASE(Beacon, Beacon, body)) return RECORD(Beacon, *beacon);
@@ -188,5 +185,21 @@ void describe(Fields<capn::Frame::Body> fields, Body& body, const DecodeLimits& 
         return RECORD(Inspection, *response, limits);
     consensus::reject("unknown frame type");
 }
+
+}  // namespace
+
+template <Mode mode>
+void describe(Fields<capn::Frame::Body, mode> fields, Body& body, const DecodeLimits& limits) {
+    if (auto* block = CASE(MirrorBlock, MirrorBlock, body)) return RECORD(MirrorBlock, *block);
+    if (auto* request = CASE(MirrorRequest, MirrorRequest, body))
+        return RECORD(MirrorRequest, *request);
+    if (auto* sync = CASE(Sync, Sync, body)) return RECORD(Sync, *sync);
+    if (auto* reply = CASE(SyncReply, SyncReply, body)) return RECORD(SyncReply, *reply);
+    describe_rare(fields, body, limits);
+}
+
+template void describe(Fields<capn::Frame::Body, Mode::read>, Body&, const DecodeLimits&);
+template void describe(Fields<capn::Frame::Body, Mode::measure>, Body&, const DecodeLimits&);
+template void describe(Fields<capn::Frame::Body, Mode::write>, Body&, const DecodeLimits&);
 
 }  // namespace quorate::wire

@@ -16,6 +16,7 @@ namespace capn = schema::wire;
 
 using consensus::Fields;
 using consensus::max_epoch;
+using consensus::Mode;
 using consensus::require;
 using consensus::required;
 using consensus::valid_time;
@@ -34,7 +35,8 @@ inline bool is_sentence(std::string_view text) {
 }
 
 /// Covers all bodies except RaftFrame, Proposals and AppMessages.
-void describe(Fields<capn::Frame::Body> fields, Body& body, const DecodeLimits& limits);
+template <Mode mode>
+void describe(Fields<capn::Frame::Body, mode> fields, Body& body, const DecodeLimits& limits);
 
 // discovery_fields.cpp
 void describe(Fields<capn::LogEnd> fields, LogEnd& end);

@@ -44,15 +44,18 @@ AppMessages FrameReader::app_messages(capn::AppMessages::Reader source) const {
     return read;
 }
 
-Body FrameReader::body(capn::Frame::Body::Reader source) const {
-    RaftFrame raft;
-    if (raft_frame(source, raft)) return raft;
-    if (source.isProposal()) return Proposals{{proposal(source.getProposal())}};
-    if (source.isProposals()) return proposals(source.getProposals());
-    if (source.isAppMessages()) return app_messages(source.getAppMessages());
-    Body described;
-    consensus::read_record(source, owner_, described, limits_);
-    return described;
+void FrameReader::read_body(capn::Frame::Body::Reader source, Body& body) const {
+    if (RaftFrame raft; raft_frame(source, raft)) {
+        body = std::move(raft);
+    } else if (source.isProposal()) {
+        body = Proposals{{proposal(source.getProposal())}};
+    } else if (source.isProposals()) {
+        body = proposals(source.getProposals());
+    } else if (source.isAppMessages()) {
+        body = app_messages(source.getAppMessages());
+    } else {
+        consensus::read_record(source, owner_, body, limits_);
+    }
 }
 
 }  // namespace quorate::wire

@@ -17,7 +17,7 @@ public:
     FrameReader(std::shared_ptr<const void> owner, const DecodeLimits& limits)
         : owner_(std::move(owner)), limits_(limits) {}
 
-    Body body(capn::Frame::Body::Reader source) const;
+    void read_body(capn::Frame::Body::Reader source, Body& body) const;
 
 private:
     Proposal proposal(capn::Proposal::Reader source) const;

@@ -1,8 +1,8 @@
 // The mechanism of consensus/fields.h, on the descriptions of real records.
 #include <gtest/gtest.h>
 
-#include "consensus/command_fields.h"
-#include "consensus/shared_fields.h"
+#include "consensus/machine_fields.h"
+#include "consensus/registry_parts.h"
 
 namespace quorate::consensus {
 namespace {
@@ -19,21 +19,27 @@ std::string rejection_of(Reader reader) {
     }
 }
 
+template <class Schema, class Record>
+void expect_close_measure(const Record& record) {
+    FlatBuilder message(1024);
+    write_record(message.initRoot<Schema>(), record);
+    const std::size_t encoded = message.finish().size() / word_bytes;
+    const std::size_t measured = 1 + record_words<Schema>(record);
+    EXPECT_GE(measured, encoded);
+    EXPECT_LE(measured, 2 * encoded);
+}
+
 TEST(Fields, MeasureAtLeastTheEncodedSizeAndNotMuchMore) {
-    const MemberId member{1, 1};
     // Eight bytes of text need a second word for the terminator.
-    const std::vector<std::string> names(16, "12345678");
-    const std::vector<Command> commands{
-        Leave{member, Departure::left, 1, std::vector<SentCount>(50)},
-        SetProperties{member, std::vector<Property>(16, {names[0], names[0]})},
-        OpenPoll{.poll = {2, 1}, .requester = member, .topic = names[0], .voters = names},
-        ControlMachine{.from = member, .machine = "m", .waived = std::vector<std::uint64_t>(50)}};
-    for (const Command& command : commands) {
-        const std::size_t measured = 1 + record_words<schema_log::Command>(command);
-        const std::size_t encoded = encode(command).size() / word_bytes;
-        EXPECT_GE(measured, encoded) << command.index();
-        EXPECT_LE(measured, 2 * encoded) << command.index();
-    }
+    const std::string text = "12345678";
+    const MemberRecord member{
+        {1, 1}, text, text, Role::member, std::vector(16, Property{text, text})};
+    expect_close_measure<schema_log::Founding>(Founding{{3, 1}, 1, {}, std::vector(9, member)});
+    expect_close_measure<schema_log::ControlMachine>(ControlMachine{
+        .from = member.id, .machine = text, .waived = std::vector<std::uint64_t>(50)});
+    // This description is a template on the Mode.
+    expect_close_measure<schema_log::RegistryPart>(registry::Part(registry::Create{
+        .path = text, .data = Payload(text), .access = std::vector(16, registry::Access{text})}));
 }
 
 TEST(Fields, CheckAnEnumeratorBeforeNarrowingIt) {
@@ -47,12 +53,13 @@ TEST(Fields, CheckAnEnumeratorBeforeNarrowingIt) {
 
 TEST(Fields, ApplyBoundsOnlyWhenDecodingAndNameTheField) {
     const auto rejection_with = [](std::uint32_t size, MemberId requester) {
-        const Payload bytes = encode(Resize{requester, 1, size});
-        return rejection_of<Command>(FlatReader(bytes.view()).root<schema_log::Command>());
+        const auto decoded = decode(encode(Resize{requester, 1, size}));
+        return decoded ? std::string() : decoded.error().message;
     };
     EXPECT_EQ(rejection_with(GroupSpec::max_size, {1, 1}), "");
-    EXPECT_EQ(rejection_with(GroupSpec::max_size + 1, {1, 1}), "invalid Size");
-    EXPECT_EQ(rejection_with(3, {}), "missing Requester");
+    EXPECT_EQ(rejection_with(GroupSpec::max_size + 1, {1, 1}),
+              "cannot decode the log entry: invalid Size");
+    EXPECT_EQ(rejection_with(3, {}), "cannot decode the log entry: missing Requester");
 }
 
 }  // namespace
