@@ -166,6 +166,21 @@ struct Pass {
         return {*this, reader, builder};
     }
 
+    template <class Reader, class Builder, class Values, class Visit>
+    void each(Reader reader, Builder builder, const char* problem, Values& values,
+              std::size_t max_size, const Visit& visit) const {
+        if (reads()) {
+            consensus::require(reader.size() <= max_size, problem);
+            for (const auto element : reader)
+                visit(nested(element, nullptr), decltype(&*values.begin()){});
+            return;
+        }
+        if (measures()) ++*words;  // for the list's tag
+        unsigned i = 0;
+        for (auto& value : values)
+            visit(nested(decltype(reader[0])(), writes() ? builder[i++] : nullptr), &value);
+    }
+
     template <class Reader, class Builder, class Describe, class Values, class... More>
     void list(Reader reader, Builder builder, const Describe& describe, const char* problem,
               Values& values, std::size_t max_size, const More&... more) const {
@@ -265,6 +280,13 @@ std::size_t record_words(const Record& record, const More&... more) {
         FIELD_ACCESS(Name, ::quorate::consensus::count_of((values).size())),                       \
         [](auto element, auto&... rest) { describe(element, rest...); }, "invalid " #Name, values, \
         __VA_ARGS__)
+
+/// EACH(Name, container, max_size, visit) describes a list of structs that LIST cannot fill, such
+/// as a map. It calls visit(fields, element) for each struct. If the pass decodes, `element` is
+/// null, and `visit` must store the struct itself.
+#define EACH(Name, values, ...)                                                      \
+    fields.each(FIELD_ACCESS(Name, ::quorate::consensus::count_of((values).size())), \
+                "invalid " #Name, values, __VA_ARGS__)
 
 /// Describes a struct that is null if the std::optional `value` is not set.
 #define OPTIONAL(Name, value) \

@@ -47,34 +47,6 @@ void describe(Fields<schema_log::ReplyClaim> fields, ReplyClaim& claim) {
     FIELD(Digest, claim.digest);
 }
 
-}  // namespace
-
-void describe(Fields<schema_log::ControlMachine> fields, ControlMachine& command) {
-    using Step = ControlMachine::Step;
-    ID(From, command.from, required);
-    FIELD(Machine, command.machine, base::is_identifier);
-    FIELD(Step, command.step, Step::detach);
-    FIELD(Checkpoint, command.checkpoint);
-    if (fields.reads() || command.step == Step::report) RECORD(Report, command.report);
-    FIELD(Offset, command.offset);
-    if (fields.carries(command.data)) FIELD(Data, command.data);
-    OPTIONAL(Note, command.note);
-    if (fields.carries(command.waived)) LIST(Waived, command.waived, any_size);
-    if (fields.carries(command.confirmed)) LIST(Confirmed, command.confirmed, any_size);
-    if (fields.carries(command.dropped)) LIST(Dropped, command.dropped, any_size);
-    FIELD(Closed, command.closed);
-    FIELD(WaivedFrom, command.waived_from);
-    if (FLAG(ForgetsAbsent, command.max_absent)) FIELD(MaxAbsent, *command.max_absent);
-    FIELD(ForgetsObservers, command.forgets_observers);
-    FIELD(Claim, command.claim);
-    FIELD(ClaimSnapshot, command.claim_snapshot);
-    if (!fields.reads()) return;
-    require(!command.note || command.note->replica == command.from, "a note about another replica");
-    require(is_strictly_ascending(command.waived) && is_strictly_ascending(command.confirmed) &&
-                is_strictly_ascending(command.dropped),
-            "unsorted command indexes");
-}
-
 void describe(Fields<schema_log::UserMachine> fields, UserMachine::Control& control) {
     constexpr std::size_t max_replicas = StateMachine::max_roster;
     Checkpoint& checkpoint = control.checkpoint;
@@ -113,38 +85,60 @@ void describe(Fields<schema_log::UserMachine> fields, UserMachine::Control& cont
             "unsorted notes or command indexes");
 }
 
-std::size_t words_of(const UserMachines& machines) {
-    std::size_t words = capnp::sizeInWords<schema_log::UserMachines>() + 1;
-    for (const UserMachine& machine : machines.all())
-        words += record_words<schema_log::UserMachine>(*machine.control);
-    return words;
+/// `machine` is null if the pass decodes. The metadata is then appended to `decoded`.
+void describe(Fields<schema_log::UserMachine> fields, const UserMachine* machine,
+              std::vector<UserMachinesParser::Expected>& decoded) {
+    UserMachinesParser::Expected sizes;
+    if (machine != nullptr)
+        sizes = {{}, machine->upload.size(), machine->commands.begin(), machine->commands.end()};
+    FIELD(UploadBytes, sizes.upload_bytes);
+    FIELD(CommandsBegin, sizes.commands_begin);
+    FIELD(CommandsEnd, sizes.commands_end);
+    describe(fields, machine != nullptr ? const_cast<UserMachine::Control&>(*machine->control)
+                                        : decoded.emplace_back(sizes).control);
 }
 
-void write_machines(schema_log::UserMachines::Builder builder, const UserMachines& machines) {
-    builder.setIndexBase(machines.index_base());
-    auto list = builder.initMachines(count_of(machines.all().size()));
-    for (unsigned i = 0; i < list.size(); ++i) {
-        const UserMachine& machine = machines.all()[i];
-        write_record(list[i], *machine.control);
-        list[i].setUploadBytes(machine.upload.size());
-        list[i].setCommandsBegin(machine.commands.begin());
-        list[i].setCommandsEnd(machine.commands.end());
-    }
+}  // namespace
+
+void describe(Fields<schema_log::ControlMachine> fields, ControlMachine& command) {
+    using Step = ControlMachine::Step;
+    ID(From, command.from, required);
+    FIELD(Machine, command.machine, base::is_identifier);
+    FIELD(Step, command.step, Step::detach);
+    FIELD(Checkpoint, command.checkpoint);
+    if (fields.reads() || command.step == Step::report) RECORD(Report, command.report);
+    FIELD(Offset, command.offset);
+    if (fields.carries(command.data)) FIELD(Data, command.data);
+    OPTIONAL(Note, command.note);
+    if (fields.carries(command.waived)) LIST(Waived, command.waived, any_size);
+    if (fields.carries(command.confirmed)) LIST(Confirmed, command.confirmed, any_size);
+    if (fields.carries(command.dropped)) LIST(Dropped, command.dropped, any_size);
+    FIELD(Closed, command.closed);
+    FIELD(WaivedFrom, command.waived_from);
+    if (FLAG(ForgetsAbsent, command.max_absent)) FIELD(MaxAbsent, *command.max_absent);
+    FIELD(ForgetsObservers, command.forgets_observers);
+    FIELD(Claim, command.claim);
+    FIELD(ClaimSnapshot, command.claim_snapshot);
+    if (!fields.reads()) return;
+    require(!command.note || command.note->replica == command.from, "a note about another replica");
+    require(is_strictly_ascending(command.waived) && is_strictly_ascending(command.confirmed) &&
+                is_strictly_ascending(command.dropped),
+            "unsorted command indexes");
 }
 
-void read_machines(schema_log::UserMachines::Reader reader, std::uint64_t applied,
-                   UserMachinesParser& parser) {
-    require(reader.getMachines().size() <= UserMachines::max_machines, "too many machines");
-    std::vector<UserMachinesParser::Expected> machines;
-    for (const auto each : reader.getMachines()) {
-        machines.push_back(
-            {{}, each.getUploadBytes(), each.getCommandsBegin(), each.getCommandsEnd()});
-        UserMachine::Control& control = machines.back().control;
-        read_record(each, nullptr, control);
+void describe(Fields<schema_log::UserMachines> fields, const UserMachines& machines,
+              std::uint64_t applied, UserMachinesParser& parser) {
+    std::uint64_t index_base = machines.index_base();
+    std::vector<UserMachinesParser::Expected> decoded;
+    FIELD(IndexBase, index_base);
+    EACH(Machines, machines.all(), UserMachines::max_machines,
+         [&](auto element, const UserMachine* machine) { describe(element, machine, decoded); });
+    if (!fields.reads()) return;
+    for (UserMachinesParser::Expected& each : decoded) {
         // Release 0.5.0 has written this snapshot, and does not track provisional commands.
-        if (control.tracked_from == 0) control.tracked_from = reader.getIndexBase() + applied + 1;
+        if (each.control.tracked_from == 0) each.control.tracked_from = index_base + applied + 1;
     }
-    require(parser.expect(std::move(machines), reader.getIndexBase(), applied),
+    require(parser.expect(std::move(decoded), index_base, applied),
             "inconsistent metadata of user state machines");
 }
 

@@ -411,8 +411,8 @@ public:
         UserMachinesParser machines;
     };
     /// What serialize_beginning() wrote, alone. `behind`: what is to follow.
-    static Result<StateMachine> restore_beginning(std::string_view beginning,
-                                                  BehindBeginning& behind);
+    static std::optional<StateMachine> restore_beginning(std::string_view beginning,
+                                                         BehindBeginning& behind);
     bool take_client(std::string_view record) { return clients_.read(record); }
     void take_registry(registry::Registry registry);
     /// Installs the machines of a snapshot or of an earlier incarnation, and raises the level if
@@ -426,6 +426,8 @@ public:
     static constexpr std::size_t max_roster = 2048;  ///< observers included
 
 private:
+    struct Description;  ///< state_fields.cpp
+
     // One handler for each kind of command: roster.cpp, state_machine.cpp, polls.cpp, actions.cpp,
     // proposals.cpp, size.cpp, retiming.cpp, registry_changes.cpp.
     void take(std::uint64_t index, const Join& command, Effects& effects);

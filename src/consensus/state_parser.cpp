@@ -27,11 +27,10 @@ bool StateParser::add(std::string_view piece) {
         const std::optional<std::size_t> length = length_in_front(beginning_);
         if (!length) return false;
         if (!fill(beginning_, *length, piece)) return true;
-        Result<StateMachine> read =
-            StateMachine::restore_beginning(std::exchange(beginning_, {}), to_come_);
-        if (!read) return false;
-        machine_.emplace(std::move(*read));
+        machine_ = StateMachine::restore_beginning(std::exchange(beginning_, {}), to_come_);
+        if (!machine_) return false;
     }
+    if (scope_ == Scope::metadata) return true;
     for (; topics_there_ < to_come_.topics.size(); ++topics_there_) {
         const auto& [topic, length] = to_come_.topics[topics_there_];
         if (!fill(beginning_, length, piece)) return true;
@@ -50,6 +49,7 @@ bool StateParser::add(std::string_view piece) {
 }
 
 std::optional<StateMachine> StateParser::take() {
+    if (scope_ == Scope::metadata) return std::exchange(machine_, std::nullopt);
     // A witness's snapshot has no client sessions, user state machines or registry tree, so accept
     // their absence. Reject the snapshot if one of these sections has begun but is incomplete.
     const bool lacks_clients = has_clients_ && to_come_.clients > 0;

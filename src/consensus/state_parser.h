@@ -18,6 +18,11 @@ namespace quorate::consensus {
 
 class StateParser {
 public:
+    /// `metadata` ignores everything after the metadata section, and so needs little memory.
+    enum class Scope : std::uint8_t { metadata, all };
+    StateParser() = default;
+    explicit StateParser(Scope scope) : scope_(scope) {}
+
     /// Parses the next piece. Returns false if the snapshot is invalid, after which add() must not
     /// be called again.
     bool add(std::string_view piece);
@@ -27,6 +32,7 @@ public:
     std::optional<StateMachine> take();
 
 private:
+    Scope scope_ = Scope::all;
     /// The bytes received so far of the incomplete item: the metadata section, the topic of a poll
     /// or action, or a client record.
     std::string beginning_;

@@ -6,7 +6,6 @@
 
 #include "base/shared_array.h"
 #include "codec/snapshot_image.h"
-#include "consensus/flat_message.h"
 #include "consensus/machine_status.h"
 #include "storage/blocks.h"
 #include "storage/stored_entries.h"
@@ -47,9 +46,9 @@ bool is_group_of_only(const consensus::StateMachine& machine, MemberId self) {
 
 class BackupReader {
 public:
-    /// How much of the state to rebuild. `roster` ignores the application's data, as a witness
+    /// How much of the state to rebuild. `metadata` ignores the application's data, as a witness
     /// does, and so needs little memory. Both verify all checksums.
-    enum class Depth : std::uint8_t { roster, all };
+    using Depth = consensus::StateParser::Scope;
 
     /// Reads `file` sequentially from its current position. `name` is used in error messages.
     BackupReader(int file, std::string name, Depth depth)
@@ -162,31 +161,16 @@ private:
     }
 
     Result<consensus::StateMachine> read_snapshot() {
-        consensus::StateParser parser;
-        std::string start;  // for Depth::roster: the snapshot's metadata section, or slightly more
-        std::size_t wanted = word;
+        consensus::StateParser parser(depth_);
         while (true) {
             const auto piece = next_record();
             if (!piece) return piece.error();
             if (piece->size() == 0) break;
-            if (depth_ == Depth::all) {
-                if (!parser.add(piece->view())) return invalid();
-            } else if (start.size() < wanted) {
-                start += piece->view();
-                if (start.size() >= word) wanted = consensus::length_in_front(start).value_or(0);
-            }
+            if (!parser.add(piece->view())) return invalid();
         }
-        if (depth_ == Depth::all) {
-            auto machine = parser.take();
-            if (!machine) return invalid();
-            return std::move(*machine);
-        }
-        if (wanted < word || start.size() < wanted) return invalid();
-        consensus::StateMachine::BehindBeginning ignored;
-        auto machine = consensus::StateMachine::restore_beginning(
-            std::string_view(start).substr(0, wanted), ignored);
+        auto machine = parser.take();
         if (!machine) return invalid();
-        return machine;
+        return std::move(*machine);
     }
 
     /// Applies the entries of the next record, and advances the last index and term in `info`.
@@ -278,7 +262,7 @@ Result<BackupInfo> BackupWriter::finish() {
     if (failure_) return *failure_;
     // pwrite() has left the file's position at 0.
     auto backup =
-        BackupReader(output_->file(), output_->name(), BackupReader::Depth::roster).read();
+        BackupReader(output_->file(), output_->name(), BackupReader::Depth::metadata).read();
     if (!backup) return backup.error();
     const consensus::MemberRecord* self = backup->machine.find_last_join(backup->source.self);
     if (self == nullptr || self->role != Role::member) {
