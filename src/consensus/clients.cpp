@@ -1,21 +1,14 @@
 #include "consensus/clients.h"
 
+#include "base/packed_fields.h"
+
 namespace quorate::consensus {
 
 namespace {
 
-template <class Number>
-void write_number(Number number, std::string& to) {
-    for (std::size_t i = 0; i < sizeof number; ++i) to += static_cast<char>(number >> (8 * i));
-}
-
-template <class Number>
-void read_number(std::string_view& from, Number& number) {
-    number = 0;
-    for (std::size_t i = 0; i < sizeof number; ++i) {
-        number |= static_cast<Number>(static_cast<unsigned char>(from[i])) << (8 * i);
-    }
-    from.remove_prefix(sizeof number);
+/// Returns the 8-byte fields that follow the session id in a record.
+auto wide_fields_of(auto& client) {
+    return std::tie(client.server, client.request, client.link, client.done);
 }
 
 }  // namespace
@@ -35,17 +28,12 @@ bool Clients::take_turn(const Turn& turn) {
 }
 
 std::string Clients::write() const {
-    std::string bytes;
-    bytes.reserve(clients_.size() * record_bytes);
+    std::string bytes(clients_.size() * record_bytes, '\0');
+    char* at = bytes.data();
     for (const auto& [session, client] : clients_) {
-        write_number(session, bytes);
-        write_number(client.server.high, bytes);
-        write_number(client.server.low, bytes);
-        write_number(client.request, bytes);
-        write_number(client.link, bytes);
-        write_number(client.done, bytes);
-        write_number(client.timeout_ms, bytes);
-        bytes.append(client.password.data(), client.password.size());
+        at = base::pack_into(at, session, wide_fields_of(client));
+        at = base::pack_into<4>(at, client.timeout_ms);
+        at = std::ranges::copy(client.password, at).out;
     }
     return bytes;
 }
@@ -54,13 +42,8 @@ bool Clients::read(std::string_view record) {
     if (record.size() != record_bytes || is_full()) return false;
     std::uint64_t session = 0;
     Client client;
-    read_number(record, session);
-    read_number(record, client.server.high);
-    read_number(record, client.server.low);
-    read_number(record, client.request);
-    read_number(record, client.link);
-    read_number(record, client.done);
-    read_number(record, client.timeout_ms);
+    base::unpack(record, session, wide_fields_of(client));
+    base::unpack<4>(record, client.timeout_ms);
     record.copy(client.password.data(), client.password.size());
     const bool follows = clients_.empty() || clients_.rbegin()->first < session;
     if (!follows || (session & session_bit) == 0 || !client.server) return false;

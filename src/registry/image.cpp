@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/packed_fields.h"
 #include "registry/limits.h"
 #include "registry/path.h"
 
@@ -16,49 +17,12 @@ constexpr std::size_t access_numbers_bytes = 1 + 4;
 /// copies a path of the search tree.
 constexpr std::size_t added_at_once = 64;
 
-template <class Number>
-char* put(Number number, char* at) {
-    for (std::size_t i = 0; i < sizeof(Number); ++i) *at++ = static_cast<char>(number >> (8 * i));
-    return at;
-}
-
-template <class Number>
-void take(std::string_view& bytes, Number& number) {
-    number = 0;
-    for (std::size_t i = 0; i < sizeof(Number); ++i) {
-        number |= static_cast<Number>(static_cast<unsigned char>(bytes[i])) << (8 * i);
-    }
-    bytes.remove_prefix(sizeof(Number));
-}
-
-/// Encodes the fixed-size header of a node's record. The field order must match read_numbers().
-std::string_view write_numbers(std::string_view name, const Node& node,
-                               std::span<char, numbers_bytes> into) {
-    char* at = into.data();
-    at = put(static_cast<std::uint32_t>(name.size()), at);
-    at = put(static_cast<std::uint32_t>(view(node.data).size()), at);
-    at = put(static_cast<std::uint32_t>(access_bytes(node.access)), at);
-    at = put(static_cast<std::uint32_t>(node.children.size()), at);
-    at = put(node.version, at);
-    at = put(node.access_version, at);
-    at = put(static_cast<std::uint32_t>(node.lifetime), at);
-    at = put(static_cast<std::uint32_t>(node.lacks_data), at);
-    at = put(node.created_at, at);
-    at = put(node.changed_at, at);
-    at = put(node.children_at, at);
-    at = put(static_cast<std::uint64_t>(node.created_ms), at);
-    at = put(static_cast<std::uint64_t>(node.changed_ms), at);
-    at = put(node.session, at);
-    at = put(node.children_ever, at);
-    at = put(node.expires_after_ms, at);
-    return {into.data(), static_cast<std::size_t>(at - into.data())};
-}
-
+/// The numbers in the header of a record that Node does not store, or stores in a smaller type.
 struct Numbers {
-    std::uint32_t name_bytes = 0;
-    std::uint32_t data_bytes = 0;
-    std::uint32_t access_bytes = 0;
-    std::uint32_t children = 0;
+    std::size_t name_bytes = 0;
+    std::size_t data_bytes = 0;
+    std::size_t access_bytes = 0;
+    std::size_t children = 0;
     std::uint32_t lifetime = 0;
     std::uint32_t lacks_data = 0;
     bool is_valid() const {
@@ -73,28 +37,32 @@ struct Numbers {
     }
 };
 
+/// The header of a record has these 4-byte fields, and then the 8-byte fields below.
+auto narrow_fields_of(auto& numbers, auto& node) {
+    return std::tie(numbers.name_bytes, numbers.data_bytes, numbers.access_bytes, numbers.children,
+                    node.version, node.access_version, numbers.lifetime, numbers.lacks_data);
+}
+
+auto wide_fields_of(auto& node) {
+    return std::tie(node.created_at, node.changed_at, node.children_at, node.created_ms,
+                    node.changed_ms, node.session, node.children_ever, node.expires_after_ms);
+}
+
+void write_numbers(std::string_view name, const Node& node, std::span<char, numbers_bytes> into) {
+    const Numbers numbers{name.size(),
+                          view(node.data).size(),
+                          access_bytes(node.access),
+                          node.children.size(),
+                          static_cast<std::uint32_t>(node.lifetime),
+                          node.lacks_data};
+    char* const at = base::pack_into<4>(into.data(), narrow_fields_of(numbers, node));
+    base::pack_into(at, wide_fields_of(node));
+}
+
 Numbers read_numbers(std::string_view bytes, Node& node) {
     Numbers numbers;
-    std::uint64_t created_ms = 0;
-    std::uint64_t changed_ms = 0;
-    take(bytes, numbers.name_bytes);
-    take(bytes, numbers.data_bytes);
-    take(bytes, numbers.access_bytes);
-    take(bytes, numbers.children);
-    take(bytes, node.version);
-    take(bytes, node.access_version);
-    take(bytes, numbers.lifetime);
-    take(bytes, numbers.lacks_data);
-    take(bytes, node.created_at);
-    take(bytes, node.changed_at);
-    take(bytes, node.children_at);
-    take(bytes, created_ms);
-    take(bytes, changed_ms);
-    take(bytes, node.session);
-    take(bytes, node.children_ever);
-    take(bytes, node.expires_after_ms);
-    node.created_ms = static_cast<std::int64_t>(created_ms);
-    node.changed_ms = static_cast<std::int64_t>(changed_ms);
+    base::unpack<4>(bytes, narrow_fields_of(numbers, node));
+    base::unpack(bytes, wide_fields_of(node));
     node.lifetime = static_cast<Lifetime>(numbers.lifetime);
     node.lacks_data = numbers.lacks_data != 0;
     return numbers;
@@ -105,13 +73,11 @@ bool read_access(std::string_view bytes, Shared<AccessList>& list) {
     if (bytes.empty()) return true;
     std::vector<Access> entries;
     while (!bytes.empty()) {
-        if (bytes.size() < access_numbers_bytes || entries.size() == max_access_entries) {
-            return false;
-        }
         Access access;
         std::uint32_t length = 0;
-        take(bytes, access.rights);
-        take(bytes, length);
+        if (entries.size() == max_access_entries || !base::unpack<1>(bytes, access.rights) ||
+            !base::unpack<4>(bytes, length))
+            return false;
         if (length > bytes.size() || length > max_identity_bytes) return false;
         access.identity = bytes.substr(0, length);
         bytes.remove_prefix(length);
@@ -158,13 +124,15 @@ void write_children(const ChildEntry* entry, Window& window) {
 void write_node(std::string_view name, const Node& node, Window& window) {
     if (!window.full() && !window.pass(record_bytes(name, node))) {
         char numbers[numbers_bytes];
-        window.add(write_numbers(name, node, numbers));
+        write_numbers(name, node, numbers);
+        window.add({numbers, sizeof numbers});
         window.add(name);
         window.add(view(node.data));
         if (node.access) {
             for (const Access& access : node.access->entries) {
                 char prefix[access_numbers_bytes];
-                put(static_cast<std::uint32_t>(access.identity.size()), put(access.rights, prefix));
+                base::pack_into<4>(base::pack_into<1>(prefix, access.rights),
+                                   access.identity.size());
                 window.add({prefix, sizeof prefix});
                 window.add(access.identity);
             }
@@ -227,7 +195,7 @@ std::size_t ImageReader::read_node(std::string_view bytes) {
     node.data = make_text(bytes.substr(numbers_bytes + name.size(), numbers.data_bytes));
     const std::size_t access_at = numbers_bytes + name.size() + numbers.data_bytes;
     failed_ = !read_access(bytes.substr(access_at, numbers.access_bytes), node.access) ||
-              !open(name, std::move(node), numbers.children);
+              !open(name, std::move(node), static_cast<std::uint32_t>(numbers.children));
     return failed_ ? 0 : numbers.node_bytes();
 }
 

@@ -8,6 +8,7 @@
 #include "storage/metadata_file.h"
 #include "storage/misplaced_data.h"
 #include "storage/write_progress.h"
+#include "support/milliseconds.h"
 
 namespace quorate::storage {
 
@@ -74,11 +75,9 @@ private:
         const SavedState& named = log_.end.state;
         const auto names = folder_.names();
         if (!names) return named;
-        std::uint64_t number = 0;
-        for (const std::string& name : *names)
-            number = std::max(number, number_in(name, FileKind::state).value_or(0));
-        if (number <= named.file) return named;
-        const auto newest = read_state_header(folder_, metadata_.owner, number);
+        const std::vector<std::uint64_t> numbers = numbers_in(*names, FileKind::state);
+        if (numbers.empty() || numbers.back() <= named.file) return named;
+        const auto newest = read_state_header(folder_, metadata_.owner, numbers.back());
         if (!newest || newest->index <= named.index || newest->term != log_.end.hard_state.term)
             return named;
         return *newest;
@@ -108,50 +107,33 @@ private:
 
     Result<> copy_segment(std::size_t place) {
         const std::uint64_t number = log_.files[place].number;
-        const std::uint64_t end =
-            place + 1 < log_.files.size() ? log_.files[place + 1].first_block : log_.last_block + 1;
         auto segment = BlockReader::open(folder_, metadata_.owner, number);
         if (!segment) return segment.error();
-        raft::Index index = 0;
-        while (segment->number() < end) {
+        while (segment->number() < log_.end_of_file(place)) {
             const std::uint64_t at = segment->offset();
             const auto block = segment->next();
             if (!block) return damage_at(number, at, "the block is missing or corrupt");
-            if (!copy_block(*block, segment->memory(), index))
+            if (!copy_block(*segment, *block))
                 return damage_at(number, at, "the block does not continue the snapshot");
             if (const auto& failure = writer_.failure()) return *failure;
         }
         return Done{};
     }
 
-    /// Copies the entries of `block` that belong in the backup, and advances `index`, the log's
-    /// last index. Returns false if they do not follow the copied ones. The first pass has
-    /// validated the block.
-    bool copy_block(const Block& block, const std::shared_ptr<const void>& memory,
-                    raft::Index& index) {
-        if (block.kind == Block::Kind::beginning) {
-            index = LogEnd::read(block.content).value_or(LogEnd{}).last;
-        } else if (block.kind == Block::Kind::truncation) {
-            index = std::min(index, word_at(block.content, 0) - 1);
-        } else if (block.kind == Block::Kind::base && word_at(block.content, 3) != 0) {
-            index = word_at(block.content, 1);
-        }
-        if (block.kind != Block::Kind::entries) return true;
-        const auto later = std::find_if(discards_.begin(), discards_.end(), [&](const auto& each) {
-            return each.block > block.number;
-        });
+    /// Copies the entries of `block` that belong in the backup. Returns false if they do not follow
+    /// the copied ones.
+    bool copy_block(BlockReader& segment, const Block& block) {
+        const auto later =
+            std::ranges::upper_bound(discards_, block.number, {}, &LogReading::Discard::block);
         const raft::Index last_kept = later == discards_.end() ? log_.end.last : later->last_kept;
-        for (EntryReader entries(block.content, memory); !entries.at_end();) {
-            const auto entry = entries.next();
-            if (!entry) return false;
-            ++index;
-            if (index <= copied_index_ || index > last_kept) continue;
-            if (index != copied_index_ + 1 || entry->term < copied_term_) return false;
-            writer_.add(*entry);
-            copied_index_ = index;
-            copied_term_ = entry->term;
-        }
-        return true;
+        return segment.follow(block, [&](const raft::Entry& entry) {
+            if (entry.index <= copied_index_ || entry.index > last_kept) return true;
+            if (entry.index != copied_index_ + 1 || entry.term < copied_term_) return false;
+            writer_.add(entry);
+            copied_index_ = entry.index;
+            copied_term_ = entry.term;
+            return true;
+        });
     }
 
     Folder& folder_;
@@ -209,11 +191,9 @@ Result<> await_writes(const RealFolder& folder, const std::string& path, base::N
         if (!progress || *progress < *start || *progress >= end_of_next_round(*start))
             return Done{};
     }
-    const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(timeout);
     return unusable_directory(
-        path, "its member has not confirmed its latest writes within " +
-                  std::to_string(waited.count()) +
-                  " ms, so it is paused, or its disk is stalled or full: back up another member");
+        path, "its member has not confirmed its latest writes within " + support::in_ms(timeout) +
+                  ", so it is paused, or its disk is stalled or full: back up another member");
 }
 
 Result<> copy_to_backup(Folder& folder, const std::string& path, BackupWriter& writer) {

@@ -17,7 +17,6 @@ namespace {
 constexpr std::string_view backup_magic = "QUORBACK";
 constexpr std::size_t backup_header_bytes = 4 * word;
 constexpr std::size_t record_header_bytes = 3 * word;
-constexpr std::size_t description_bytes = 7 * word;
 /// A record of entries ends once it has this size.
 constexpr std::size_t entries_record_bytes = 64 << 10;
 /// Far above the size of any entry or piece of a snapshot.
@@ -30,11 +29,8 @@ FileKey record_key(std::uint64_t offset, std::uint64_t taken_at) {
 }
 
 std::string backup_header(std::uint64_t version, std::uint64_t taken_at) {
-    std::string header(backup_magic);
-    put_word(header, version);
-    put_word(header, taken_at);
-    put_word(header, checksum({}, header));
-    return header;
+    const std::string header = std::string(backup_magic) + pack(version, taken_at);
+    return header + pack(checksum({}, header));
 }
 
 /// Returns true if the group consists of `self` alone, and so acknowledges only what is on its
@@ -58,16 +54,14 @@ public:
         if (auto header = read_file_header(); !header) return header.error();
         const auto first = next_record();
         if (!first) return first.error();
-        const std::string_view text = first->view();
-        if (text.size() < description_bytes) return invalid();
-        const Predecessor source{
-            {word_at(text, 0), word_at(text, 1)}, word_at(text, 2), word_at(text, 3)};
+        std::string_view text = first->view();
+        Predecessor source;
         BackupInfo info;
-        info.group = text.substr(description_bytes);
+        if (!unpack(text, source.self, source.last, source.term, info.last_index, info.last_term,
+                    info.may_lag))
+            return invalid();
+        info.group = text;
         info.taken_at_ms = static_cast<std::int64_t>(taken_at_ / 1'000'000);
-        info.last_index = word_at(text, 4);
-        info.last_term = word_at(text, 5);
-        info.may_lag = word_at(text, 6) != 0;
 
         auto machine = read_snapshot();
         if (!machine) return machine.error();
@@ -218,13 +212,9 @@ void BackupWriter::write_description() {
     end_ = 0;
     append(backup_header(version_, taken_at_));
     const Predecessor& source = description_.source;
-    std::string content;
-    for (const std::uint64_t each :
-         {source.self.high, source.self.low, source.last, source.term, description_.state_index,
-          description_.state_term, std::uint64_t{!is_current_}}) {
-        put_word(content, each);
-    }
-    add_record(content + description_.group);
+    add_record(pack(source.self, source.last, source.term, description_.state_index,
+                    description_.state_term, !is_current_) +
+               description_.group);
 }
 
 void BackupWriter::add(const raft::Entry& entry) {
@@ -236,11 +226,8 @@ void BackupWriter::add(const raft::Entry& entry) {
 
 void BackupWriter::add_record(std::string_view content) {
     const FileKey key = record_key(end_, taken_at_);
-    std::string header;
-    put_word(header, content.size());
-    put_word(header, checksum(key, content));
-    put_word(header, checksum(key, header));
-    append(header);
+    const std::string header = pack(content.size(), checksum(key, content));
+    append(header + pack(checksum(key, header)));
     append(content);
 }
 

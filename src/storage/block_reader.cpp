@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/shared_array.h"
+#include "storage/stored_entries.h"
 
 namespace quorate::storage {
 
@@ -24,16 +25,13 @@ Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint6
     if (auto read = (*file)->read(0, text, size); !read) return read.error();
     const std::string_view bytes(text, size);
     const auto header = read_header(bytes, FileKind::log, number, owner);
-    if (const auto* problem = std::get_if<NoHeader>(&header)) {
-        return Error{ErrorCode::unusable_data, "cannot read " + name + ": " + problem->why};
-    }
-    const auto& found = std::get<FileHeader>(header);
-    if (length < found.more[1]) {
+    if (!header) return header.error();
+    if (length < header->more[1]) {
         return Error{ErrorCode::unusable_data, name + " is truncated: it has " +
                                                    std::to_string(length) + " bytes, expected " +
-                                                   std::to_string(found.more[1])};
+                                                   std::to_string(header->more[1])};
     }
-    return BlockReader(found, bytes, memory);
+    return BlockReader(*header, bytes, memory);
 }
 
 std::optional<BlockReader::Beginning> BlockReader::peek(Folder& folder, MemberId owner,
@@ -56,6 +54,29 @@ std::optional<Block> BlockReader::next() {
     offset_ += block->size();
     ++number_;
     return block;
+}
+
+bool BlockReader::follow(const Block& block, const std::function<bool(raft::Entry&)>& take) {
+    std::string_view content = block.content;
+    if (block.kind == Block::Kind::beginning) {
+        const auto before = LogEnd::read(content);
+        if (!before) return false;
+        last_index_ = before->last;
+    } else if (block.kind == Block::Kind::truncation) {
+        raft::Index from = 0;
+        if (!unpack(content, from)) return false;
+        last_index_ = std::min(last_index_, from - 1);
+    } else if (block.replaces_log()) {
+        last_index_ = word_at(content, 1);
+    } else if (block.kind == Block::Kind::entries) {
+        for (EntryReader entries(content, memory_); !entries.at_end();) {
+            auto entry = entries.next();
+            if (!entry) return false;
+            entry->index = ++last_index_;
+            if (!take(*entry)) return false;
+        }
+    }
+    return true;
 }
 
 bool BlockReader::is_recorded_as_synced(std::uint64_t number) const {

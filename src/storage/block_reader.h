@@ -5,6 +5,7 @@
 //   if (!file->is_torn()) …                        // the unreadable block is damaged
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "storage/blocks.h"
@@ -37,6 +38,11 @@ public:
 
     /// Returns the next block, or nullopt if it is missing, incomplete, corrupt or out of sequence.
     std::optional<Block> next();
+    /// Advances last_index() over `block`, and passes its entries to `take`. Call it for every
+    /// block from the first. Returns false if the block is malformed, or if `take` returns false.
+    bool follow(const Block& block, const std::function<bool(raft::Entry&)>& take);
+    /// Returns the log's last index after the blocks that follow() has received.
+    raft::Index last_index() const { return last_index_; }
     /// Returns the number of the block that next() will read. offset() returns its byte offset.
     std::uint64_t number() const { return number_; }
     std::uint64_t offset() const { return offset_; }
@@ -69,6 +75,7 @@ private:
     /// renamed into place.
     std::uint64_t synced_at_creation_;
     std::uint64_t offset_ = FileHeader::bytes;
+    raft::Index last_index_ = 0;
 };
 
 }  // namespace quorate::storage

@@ -2,9 +2,8 @@
 
 #include <sodium/crypto_shorthash.h>
 
+#include <algorithm>
 #include <charconv>
-
-#include "base/little_endian.h"
 
 namespace quorate::storage {
 
@@ -38,40 +37,36 @@ std::uint64_t checksum(const FileKey& key, std::string_view bytes) {
 }
 
 std::string FileHeader::text() const {
-    std::string text(magic);
-    put_word(text, format_version | std::uint64_t{static_cast<std::uint8_t>(kind)} << 32);
-    put_word(text, key.owner.high);
-    put_word(text, key.owner.low);
-    put_word(text, key.number);
-    put_word(text, key.salt);
-    for (const std::uint64_t each : more) put_word(text, each);
+    const std::uint64_t about = format_version | std::uint64_t{static_cast<std::uint8_t>(kind)}
+                                                     << 32;
+    std::string text = std::string(magic) + pack(about, key.owner, key.number, key.salt, more);
     put_word(text, checksum(key, text));
     return text;
 }
 
-std::variant<FileHeader, NoHeader> read_header(std::string_view bytes, FileKind kind,
-                                               std::uint64_t number, MemberId owner) {
-    if (bytes.size() < FileHeader::bytes) {
-        return NoHeader{"the file ends at byte " + std::to_string(bytes.size()) +
-                        ", inside its header"};
-    }
-    if (!bytes.starts_with(magic)) return NoHeader{"no quorate file header at byte 0"};
+Result<FileHeader> read_header(std::string_view bytes, FileKind kind, std::uint64_t number,
+                               MemberId owner) {
+    const auto invalid = [&](const std::string& why) {
+        return Error{ErrorCode::unusable_data, "cannot read " + name_of(kind, number) + ": " + why};
+    };
+    if (bytes.size() < FileHeader::bytes)
+        return invalid("the file ends at byte " + std::to_string(bytes.size()) +
+                       ", inside its header");
+    if (!bytes.starts_with(magic)) return invalid("no quorate file header at byte 0");
     const std::uint64_t version = word_at(bytes, 1) & 0xffffffff;
     if (version > format_version) {
-        return NoHeader{"the file was written by a newer version of quorate (format " +
-                        std::to_string(version) + "; this version supports format " +
-                        std::to_string(format_version) + ")"};
+        return invalid("the file was written by a newer version of quorate (format " +
+                       std::to_string(version) + "; this version supports format " +
+                       std::to_string(format_version) + ")");
     }
-    FileHeader header{
-        kind, {{word_at(bytes, 2), word_at(bytes, 3)}, word_at(bytes, 4), word_at(bytes, 5)}, {}};
-    for (std::size_t i = 0; i < header.more.size(); ++i) header.more[i] = word_at(bytes, 6 + i);
-    if (header.text() != bytes.substr(0, FileHeader::bytes)) {
-        return NoHeader{"the file header at byte 0 is damaged"};
-    }
-    if (header.key.owner != owner) return NoHeader{"the file belongs to another member"};
+    FileHeader header{kind, {}, {}};
+    std::string_view fields = bytes.substr(2 * word);
+    unpack(fields, header.key.owner, header.key.number, header.key.salt, header.more);
+    if (!bytes.starts_with(header.text())) return invalid("the file header at byte 0 is damaged");
+    if (header.key.owner != owner) return invalid("the file belongs to another member");
     if (header.key.number != number) {
-        return NoHeader{"the file was renamed: its header has file number " +
-                        std::to_string(header.key.number) + ", expected " + std::to_string(number)};
+        return invalid("the file was renamed: its header has file number " +
+                       std::to_string(header.key.number) + ", expected " + std::to_string(number));
     }
     return header;
 }
@@ -85,15 +80,10 @@ void put_block(std::string& bytes, const FileKey& key, const Block& block) {
 
 void close_block(std::string& bytes, std::size_t begin, const FileKey& key, const Block& about) {
     const std::string_view content = std::string_view(bytes).substr(begin + Block::header_bytes);
-    std::string fields;
-    put_word(fields, checksum(key, content));
-    put_word(fields, about.number);
-    put_word(fields, about.synced);
-    put_word(fields, content.size() | std::uint64_t{static_cast<std::uint8_t>(about.kind)} << 32);
-    std::string header;
-    put_word(header, checksum(key, fields));
-    header += fields;
-    bytes.replace(begin, Block::header_bytes, header);
+    char* const fields = bytes.data() + begin + word;
+    base::pack_into(fields, checksum(key, content), about.number, about.synced,
+                    content.size() | std::uint64_t{static_cast<std::uint8_t>(about.kind)} << 32);
+    base::pack_into(fields - word, checksum(key, {fields, Block::header_bytes - word}));
     bytes.resize(begin + whole_words(bytes.size() - begin));
 }
 
@@ -128,6 +118,15 @@ std::optional<std::uint64_t> number_in(const std::string& name, FileKind kind) {
     (void)std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
     if (name != name_of(kind, number)) return std::nullopt;
     return number;
+}
+
+std::vector<std::uint64_t> numbers_in(const std::vector<std::string>& names, FileKind kind) {
+    std::vector<std::uint64_t> numbers;
+    for (const std::string& name : names) {
+        if (const auto number = number_in(name, kind)) numbers.push_back(*number);
+    }
+    std::ranges::sort(numbers);
+    return numbers;
 }
 
 }  // namespace quorate::storage

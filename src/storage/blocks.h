@@ -11,11 +11,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
+#include <vector>
 
+#include "base/packed_fields.h"
+#include "quorate/result.h"
 #include "raft/types.h"
 
 namespace quorate::storage {
+
+using base::pack;
+using base::unpack;
 
 inline constexpr std::uint64_t format_version = 1;
 inline constexpr std::size_t word = 8;
@@ -53,12 +58,10 @@ struct FileHeader {
 
     std::string text() const;
 };
-/// The reason why read_header() rejected a file header.
-struct NoHeader {
-    std::string why;
-};
-std::variant<FileHeader, NoHeader> read_header(std::string_view bytes, FileKind kind,
-                                               std::uint64_t number, MemberId owner);
+/// Parses the header at the start of `bytes`. Returns unusable_data unless it is valid, and has
+/// this kind, number and owner.
+Result<FileHeader> read_header(std::string_view bytes, FileKind kind, std::uint64_t number,
+                               MemberId owner);
 
 struct Block {
     static constexpr std::size_t header_bytes = 5 * word;
@@ -81,6 +84,10 @@ struct Block {
     std::string_view content;
 
     std::size_t size() const { return header_bytes + whole_words(content.size()); }
+    /// Returns true for the record of a snapshot that replaces the whole log (Base::received).
+    bool replaces_log() const {
+        return kind == Kind::base && content.size() >= 4 * word && word_at(content, 3) != 0;
+    }
 };
 void put_block(std::string& bytes, const FileKey& key, const Block& block);
 /// Completes a block in place. `bytes` must have space for a block header at offset `begin`, and
@@ -96,5 +103,7 @@ std::optional<Block> read_block(const FileKey& key, std::string_view bytes);
 std::string name_of(FileKind kind, std::uint64_t number);
 /// Returns the number in a file name, or nullopt if `name` is not a name of this kind.
 std::optional<std::uint64_t> number_in(const std::string& name, FileKind kind);
+/// Returns the numbers of the files of this kind among `names`, in ascending order.
+std::vector<std::uint64_t> numbers_in(const std::vector<std::string>& names, FileKind kind);
 
 }  // namespace quorate::storage

@@ -37,24 +37,18 @@ storage::Survey survey(storage::Folder& folder, MemberId owner) {
 }
 
 std::vector<KeptFile> files_in(storage::Folder& folder, const std::filesystem::path& path,
-                               const std::vector<storage::CheckedFile>& checked) {
+                               const std::vector<KeptFile>& checked) {
     std::vector<KeptFile> files;
     auto names = folder.names();
     if (!names) return files;
     std::sort(names->begin(), names->end());
     for (const std::string& name : *names) {
         if (!storage::is_member_file(name)) continue;
+        const auto found = std::ranges::find(checked, name, &KeptFile::name);
+        KeptFile kept = found != checked.end() ? *found : KeptFile{name};
         std::error_code gone;  // a running member may have removed the file
-        KeptFile kept{name, std::filesystem::file_size(path / name, gone)};
-        if (gone) continue;
-        for (const storage::CheckedFile& each : checked) {
-            if (each.name != name) continue;
-            kept.first_index = each.first;
-            kept.last_index = each.last;
-            kept.term = each.term;
-            kept.damage = each.damage;
-        }
-        files.push_back(std::move(kept));
+        kept.bytes = std::filesystem::file_size(path / name, gone);
+        if (!gone) files.push_back(std::move(kept));
     }
     return files;
 }

@@ -12,14 +12,9 @@ namespace {
 /// Encodes an `applied` block: the applied index, optionally followed by the count and ids of
 /// `settled_actions`.
 std::string content_of(const Applied& applied) {
-    std::string content;
-    put_word(content, applied.up_to);
-    if (!applied.settled_actions) return content;
-    put_word(content, applied.settled_actions->size());
-    for (const PollId& poll : *applied.settled_actions) {
-        put_word(content, poll.high);
-        put_word(content, poll.low);
-    }
+    if (!applied.settled_actions) return pack(applied.up_to);
+    std::string content = pack(applied.up_to, applied.settled_actions->size());
+    for (const PollId& poll : *applied.settled_actions) content += pack(poll);
     return content;
 }
 
@@ -90,9 +85,7 @@ Result<> Journal::begin_log() {
     const LogState::LogFile newest = log_state_.files.back();
     auto copy = copy_of(newest, key_);
     if (!copy) return copy.error();
-    std::string run;
-    put_word(run, log_state_.end.run);
-    put_word(run, log_state_.end.boot);
+    const std::string run = pack(log_state_.end.run, log_state_.end.boot);
     put_block(*copy, key_,
               {Block::Kind::run, ++log_state_.last_block, newest.first_block - 1, run});
     log_state_.files.pop_back();
@@ -181,19 +174,13 @@ Result<> Journal::begin_segment_with(Block::Kind kind, std::string_view content)
 }
 
 Result<> Journal::add(const raft::HardState& state) {
-    std::string content;
-    for (const std::uint64_t each : {state.term, state.voted_for.high, state.voted_for.low}) {
-        put_word(content, each);
-    }
-    auto added = add(Block::Kind::hard_state, content);
+    auto added = add(Block::Kind::hard_state, pack(state.term, state.voted_for));
     log_state_.end.hard_state = state;
     return added;
 }
 
 Result<> Journal::add(const Truncation& truncation) {
-    std::string content;
-    put_word(content, truncation.from);
-    auto added = add(Block::Kind::truncation, content);
+    auto added = add(Block::Kind::truncation, pack(truncation.from));
     log_state_.end.last = truncation.from - 1;
     std::erase_if(log_state_.terms.spans,
                   [&](const auto& span) { return span.first >= truncation.from; });
@@ -242,10 +229,7 @@ Result<> Journal::add(const Identity& identity) {
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;
     }
-    std::string content;
-    put_word(content, identity.self.high);
-    put_word(content, identity.self.low);
-    auto added = add(Block::Kind::identity, content);
+    auto added = add(Block::Kind::identity, pack(identity.self));
     log_state_.end.self = identity.self;
     return added;
 }
@@ -261,20 +245,13 @@ Result<> Journal::add(const Applied& applied) {
 }
 
 Result<> Journal::add(const Acted& acted) {
-    std::string content;
-    put_word(content, static_cast<std::uint64_t>(acted.at.count()));
-    auto added = add(Block::Kind::acted, content);
+    auto added = add(Block::Kind::acted, pack(acted.at));
     log_state_.end.note_act(acted.at);
     return added;
 }
 
 Result<> Journal::add(const SavedState& state, bool received) {
-    std::string content;
-    for (const std::uint64_t each :
-         {state.file, state.index, state.term, std::uint64_t{received}}) {
-        put_word(content, each);
-    }
-    auto added = add(Block::Kind::base, content);
+    auto added = add(Block::Kind::base, pack(state.file, state.index, state.term, received));
     const SavedState before = std::exchange(log_state_.end.state, state);
     if (before.file != 0) log_state_.earlier.push_back(before);
     if (received) {

@@ -49,6 +49,11 @@ struct LogState {
     /// True if the directory must not be modified, because it is damaged or has been marked as
     /// unusable (io::Refusal).
     bool is_frozen = false;
+
+    /// Returns the number of the first block after the segment at position `place` in `files`.
+    std::uint64_t end_of_file(std::size_t place) const {
+        return place + 1 < files.size() ? files[place + 1].first_block : last_block + 1;
+    }
 };
 
 struct JournalLimits {

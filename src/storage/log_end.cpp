@@ -6,29 +6,25 @@
 
 namespace quorate::storage {
 
+namespace {
+
+/// Returns the first LogEnd::fewest_words words.
+auto required_fields_of(auto& end) {
+    return std::tie(end.hard_state.term, end.hard_state.voted_for, end.state.file, end.state.index,
+                    end.state.term, end.last, end.self, end.run, end.applied, end.acted);
+}
+
+}  // namespace
+
 std::string LogEnd::text() const {
-    std::string text;
-    for (const std::uint64_t each :
-         {hard_state.term, hard_state.voted_for.high, hard_state.voted_for.low, state.file,
-          state.index, state.term, last, self.high, self.low, run, applied,
-          static_cast<std::uint64_t>(acted.count()), boot, acted_boot}) {
-        put_word(text, each);
-    }
-    return text;
+    return pack(required_fields_of(*this), boot, acted_boot);
 }
 
 std::optional<LogEnd> LogEnd::read(std::string_view text) {
-    if (text.size() < fewest_words * word) return std::nullopt;
-    const bool has_boots = text.size() >= words * word;
-    return LogEnd{{word_at(text, 0), {word_at(text, 1), word_at(text, 2)}},
-                  {word_at(text, 3), word_at(text, 4), word_at(text, 5)},
-                  word_at(text, 6),
-                  {word_at(text, 7), word_at(text, 8)},
-                  word_at(text, 9),
-                  word_at(text, 10),
-                  base::Nanos(word_at(text, 11)),
-                  has_boots ? word_at(text, 12) : 0,
-                  has_boots ? word_at(text, 13) : 0};
+    LogEnd end;
+    if (!unpack(text, required_fields_of(end))) return std::nullopt;
+    unpack(text, end.boot, end.acted_boot);
+    return end;
 }
 
 void LogEnd::note_act(base::Nanos at) {

@@ -1,6 +1,7 @@
 #include "storage/log_reading.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "storage/file_names.h"
 
@@ -38,9 +39,8 @@ Result<std::vector<LogReading::Discard>> LogReading::outline() {
 /// Updates the outline after take() has accepted `block`.
 void LogReading::note_outline(const Block& block) {
     replay_->forget_entries();
-    const bool replaces_log = block.kind == Block::Kind::base && word_at(block.content, 3) != 0;
-    if (!replaces_log && block.kind != Block::Kind::truncation) return;
-    const raft::Index last_kept = replaces_log ? 0 : replay_->last_index();
+    if (!block.replaces_log() && block.kind != Block::Kind::truncation) return;
+    const raft::Index last_kept = block.replaces_log() ? 0 : replay_->last_index();
     std::erase_if(discards_, [&](const Discard& each) { return each.last_kept >= last_kept; });
     discards_.push_back({block.number, last_kept});
 }
@@ -106,23 +106,13 @@ Result<> LogReading::find_files() {
     auto names = folder_.names();
     if (!names) return names.error();
     LogState& log_state = found_.log_state;
-    for (const std::string& name : *names) {
-        if (const auto log = number_in(name, FileKind::log)) {
-            logs_.push_back(*log);
-        } else if (const auto state = number_in(name, FileKind::state)) {
-            states_.push_back(*state);
-        } else if (is_spare(name)) {
-            log_state.spares.push_back(name);
-        } else if (is_unfinished(name)) {
-            log_state.leftovers.push_back(name);
-        }
-    }
-    std::sort(logs_.begin(), logs_.end());
-    std::sort(states_.begin(), states_.end());
+    logs_ = numbers_in(*names, FileKind::log);
+    states_ = numbers_in(*names, FileKind::state);
+    std::ranges::copy_if(*names, std::back_inserter(log_state.spares), is_spare);
+    std::ranges::copy_if(*names, std::back_inserter(log_state.leftovers), is_unfinished);
     for (const auto* numbers : {&logs_, &states_}) {
-        for (const std::uint64_t number : *numbers) {
-            log_state.next_file = std::max(log_state.next_file, number + 1);
-        }
+        if (!numbers->empty())
+            log_state.next_file = std::max(log_state.next_file, numbers->back() + 1);
     }
     // A member creates a segment before any snapshot or spare, and never removes its newest
     // segment. Snapshots or spares without any segment therefore indicate damage.
@@ -245,80 +235,68 @@ bool LogReading::take_beginning(const LogEnd& before) {
 }
 
 bool LogReading::take(const Block& block, const std::shared_ptr<const void>& memory) {
-    LogEnd& end = found_.log_state.end;
-    const std::string_view content = block.content;
-    const std::size_t words = content.size() / word;
     if (block.kind != Block::Kind::hard_state) before_identity_.reset();
     if (block.kind == Block::Kind::beginning) {
-        const auto before = LogEnd::read(content);
+        const auto before = LogEnd::read(block.content);
         return before && take_beginning(*before);
     }
     if (!replay_) return false;
-    bool taken = false;
-    switch (block.kind) {
-        case Block::Kind::hard_state:
-            if (words < 3) return false;
-            end.hard_state = {word_at(content, 0), {word_at(content, 1), word_at(content, 2)}};
-            taken = replay_->take(end.hard_state);
-            break;
-        case Block::Kind::truncation:
-            taken = words >= 1 && replay_->take(Truncation{word_at(content, 0)});
-            break;
-        case Block::Kind::base:
-            taken = words >= 4 &&
-                    take_state({word_at(content, 0), word_at(content, 1), word_at(content, 2)},
-                               word_at(content, 3) != 0);
-            break;
-        case Block::Kind::entries:
-            taken = take_entries(EntryReader(content, memory));
-            break;
-        case Block::Kind::identity:
-            if (words < 2) return false;
-            before_identity_ = {block.number - 1, end.self, end.hard_state};
-            end.self = {word_at(content, 0), word_at(content, 1)};
-            taken = true;
-            break;
-        case Block::Kind::applied:
-            if (words < 1) return false;
-            end.applied = word_at(content, 0);
-            if (words >= 2) {
-                if (word_at(content, 1) > (words - 2) / 2) return false;
-                std::vector<PollId>& settled = end.settled_actions.emplace();
-                for (std::size_t i = 1; i <= word_at(content, 1); ++i) {
-                    settled.push_back({word_at(content, 2 * i), word_at(content, 2 * i + 1)});
-                }
-            }
-            taken = replay_->take(Applied{end.applied});
-            break;
-        case Block::Kind::acted:
-            if (words < 1) return false;
-            end.note_act(base::Nanos(word_at(content, 0)));
-            taken = true;
-            break;
-        case Block::Kind::run:
-            if (words < 1) return false;
-            end.run = word_at(content, 0);
-            end.boot = words >= 2 ? word_at(content, 1) : 0;
-            taken = true;
-            break;
-        case Block::Kind::stop:
-        case Block::Kind::mark:
-            taken = true;
-            break;
-        case Block::Kind::beginning:
-            break;
-    }
+    const bool taken = take_record(block, memory);
     stopped_ = block.kind == Block::Kind::stop;
-    end.last = replay_->last_index();
+    found_.log_state.end.last = replay_->last_index();
     return taken;
 }
 
-bool LogReading::take_state(const SavedState& state, bool received) {
+bool LogReading::take_record(const Block& block, const std::shared_ptr<const void>& memory) {
     LogEnd& end = found_.log_state.end;
-    end.state = state;
+    std::string_view content = block.content;
+    Truncation truncation;
+    Acted acted;
+    switch (block.kind) {
+        case Block::Kind::hard_state:
+            return unpack(content, end.hard_state.term, end.hard_state.voted_for) &&
+                   replay_->take(end.hard_state);
+        case Block::Kind::truncation:
+            return unpack(content, truncation.from) && replay_->take(truncation);
+        case Block::Kind::base:
+            return take_state(content);
+        case Block::Kind::entries:
+            return take_entries(EntryReader(content, memory));
+        case Block::Kind::identity:
+            before_identity_ = {block.number - 1, end.self, end.hard_state};
+            return unpack(content, end.self);
+        case Block::Kind::applied:
+            if (!unpack(content, end.applied)) return false;
+            if (std::uint64_t count = 0; unpack(content, count)) {
+                if (count > content.size() / (2 * word)) return false;
+                for (PollId& poll : end.settled_actions.emplace(static_cast<std::size_t>(count)))
+                    unpack(content, poll);
+            }
+            return replay_->take(Applied{end.applied});
+        case Block::Kind::acted:
+            if (!unpack(content, acted.at)) return false;
+            end.note_act(acted.at);
+            return true;
+        case Block::Kind::run:
+            if (!unpack(content, end.run)) return false;
+            if (!unpack(content, end.boot)) end.boot = 0;
+            return true;
+        case Block::Kind::stop:
+        case Block::Kind::mark:
+            return true;
+        case Block::Kind::beginning:
+            break;
+    }
+    return false;
+}
+
+bool LogReading::take_state(std::string_view content) {
+    LogEnd& end = found_.log_state.end;
+    bool received = false;
+    if (!unpack(content, end.state.file, end.state.index, end.state.term, received)) return false;
     if (received) end.applied = 0;
     if (keeps_covered_ && !received) return true;
-    return replay_->take(Base{place_of(state), received});
+    return replay_->take(Base{place_of(end.state), received});
 }
 
 bool LogReading::take_entries(EntryReader entries) {

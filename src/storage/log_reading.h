@@ -65,7 +65,8 @@ private:
     Result<> read_file(BlockReader& file, std::uint64_t number, std::uint64_t end);
     bool take(const Block& block, const std::shared_ptr<const void>& memory);
     bool take_beginning(const LogEnd& before);
-    bool take_state(const SavedState& state, bool received);
+    bool take_record(const Block& block, const std::shared_ptr<const void>& memory);
+    bool take_state(std::string_view content);
     bool take_entries(EntryReader entries);
     void discard_torn_identity(std::uint64_t last_synced_block);
     Result<> put_together(const raft::MakeStateReader& read);

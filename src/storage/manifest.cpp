@@ -8,27 +8,27 @@ namespace quorate::storage {
 namespace {
 
 constexpr std::size_t slot_bytes = 4096;
-constexpr std::size_t fixed_words = 13;
 constexpr std::size_t max_reason_bytes = 2048;
+
+/// Describes the tokens and the text that follow the fixed fields of a slot.
+struct SlotTail {
+    std::uint64_t tokens = 0;
+    std::uint64_t reason_bytes = 0;
+    bool is_copy = false;
+};
+
+auto fixed_fields_of(auto& manifest, auto& tail) {
+    return std::tie(manifest.owner, manifest.sequence, manifest.last_block,
+                    manifest.committed.first, manifest.committed.term, manifest.incarnation,
+                    manifest.lineage.run, tail.tokens, tail.reason_bytes, tail.is_copy,
+                    manifest.committed.token);
+}
 
 std::string encode_slot(const Manifest& manifest) {
     const io::Refusal refusal = manifest.refusal.value_or(io::Refusal{});
     const std::string reason = refusal.reason.substr(0, max_reason_bytes);
-    const std::array<std::uint64_t, fixed_words> words{manifest.owner.high,
-                                                       manifest.owner.low,
-                                                       manifest.sequence,
-                                                       manifest.last_block,
-                                                       manifest.committed.first,
-                                                       manifest.committed.term,
-                                                       manifest.incarnation.high,
-                                                       manifest.incarnation.low,
-                                                       manifest.lineage.run,
-                                                       manifest.lineage.tokens.size(),
-                                                       reason.size(),
-                                                       refusal.is_copy,
-                                                       manifest.committed.token};
-    std::string slot;
-    for (const std::uint64_t each : words) put_word(slot, each);
+    const SlotTail tail{manifest.lineage.tokens.size(), reason.size(), refusal.is_copy};
+    std::string slot = pack(fixed_fields_of(manifest, tail));
     for (const std::uint32_t token : manifest.lineage.tokens) put_word(slot, token);
     slot += reason;
     slot.resize(slot_bytes - word);
@@ -37,18 +37,15 @@ std::string encode_slot(const Manifest& manifest) {
 }
 
 std::optional<Manifest> decode_slot(std::string_view slot) {
-    const auto at = [slot](std::size_t index) { return word_at(slot, index); };
-    if (at(slot_bytes / word - 1) != checksum({}, slot.substr(0, slot_bytes - word)) ||
-        at(9) > base::Lineage::max_tokens || at(10) > max_reason_bytes)
+    if (!slot.ends_with(pack(checksum({}, slot.substr(0, slot_bytes - word))))) return std::nullopt;
+    Manifest manifest;
+    SlotTail tail;
+    unpack(slot, fixed_fields_of(manifest, tail));
+    if (tail.tokens > base::Lineage::max_tokens || tail.reason_bytes > max_reason_bytes)
         return std::nullopt;
-    Manifest manifest{{at(0), at(1)}, at(2),
-                      at(3),          {at(5), at(4), static_cast<std::uint32_t>(at(12))},
-                      {at(6), at(7)}, {at(8)}};
-    std::size_t next = fixed_words;
-    while (next < fixed_words + at(9))
-        manifest.lineage.tokens.push_back(static_cast<std::uint32_t>(at(next++)));
-    const std::string reason(slot.substr(next * word, static_cast<std::size_t>(at(10))));
-    if (!reason.empty()) manifest.refusal = io::Refusal{reason, at(11) != 0};
+    while (tail.tokens-- > 0) unpack(slot, manifest.lineage.tokens.emplace_back());
+    const std::string reason(slot.substr(0, static_cast<std::size_t>(tail.reason_bytes)));
+    if (!reason.empty()) manifest.refusal = io::Refusal{reason, tail.is_copy};
     return manifest;
 }
 

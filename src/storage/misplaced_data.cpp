@@ -40,11 +40,7 @@ struct Candidate {
             group = (*metadata)->group;
     }
 
-    bool has_snapshot() const {
-        return std::ranges::any_of(names, [](const std::string& name) {
-            return number_in(name, FileKind::state).has_value();
-        });
-    }
+    bool has_snapshot() const { return !numbers_in(names, FileKind::state).empty(); }
     bool has_data_of(const std::string& wanted) const {
         return has_snapshot() && (group.empty() || group == wanted);
     }

@@ -124,18 +124,12 @@ auto retry_on_shortage(const std::function<bool(Shortage)>& when_short, Attempt&
     }
 }
 
-/// Returns a write lock request for a whole file. As an open file description (OFD) lock, it is
-/// released when the file is closed, and other openers can test for it without acquiring it.
-struct flock whole_file() {
-    struct flock lock {};
-    lock.l_type = F_WRLCK;
-    lock.l_whence = SEEK_SET;
-    return lock;
-}
-
-/// Returns a request of `type` for `length` bytes from `start`.
+/// Returns a lock request of `type` for `length` bytes from `start`. A length of 0 extends to the
+/// end of the file. An open file description (OFD) lock is released when the file is closed, and
+/// other openers can test for it without acquiring it.
 struct flock byte_range(short type, off_t start, off_t length) {
-    struct flock lock = whole_file();
+    struct flock lock {};
+    lock.l_whence = SEEK_SET;
     lock.l_type = type;
     lock.l_start = start;
     lock.l_len = length;
@@ -304,7 +298,7 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
                      path + '/' + lock_name + " is a symbolic link: remove it, and try again"};
     }
     if (held.get() < 0) return problem("cannot write to the data directory", path);
-    struct flock whole = whole_file();
+    struct flock whole = byte_range(F_WRLCK, 0, 0);
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
         if (errno != EAGAIN && errno != EACCES) {
             return problem("cannot lock the data directory", path);
@@ -327,12 +321,7 @@ Result<std::unique_ptr<RealFolder>> RealFolder::open_read_only(const std::string
     if (folder.get() < 0) return problem("cannot open the data directory", path);
     std::unique_ptr<RealFolder> opened(new RealFolder(path, std::move(folder), Descriptor(-1)));
     opened->only_read_ = true;
-    const Descriptor lock(
-        [&] { return openat(opened->folder_.get(), lock_name, O_RDONLY | O_CLOEXEC); });
-    if (lock.get() < 0) (void)opened->shared_->read_error("cannot open", path + '/' + lock_name);
-    struct flock whole = whole_file();
-    opened->in_use_ =
-        lock.get() >= 0 && fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
+    opened->in_use_ = opened->read_progress().has_value();
     return opened;
 }
 
@@ -455,8 +444,7 @@ std::optional<std::uint64_t> RealFolder::read_progress() const {
         (void)shared_->read_error("cannot open", path_ + '/' + lock_name);
         return std::nullopt;
     }
-    struct flock rest = whole_file();
-    rest.l_start = 1;
+    struct flock rest = byte_range(F_WRLCK, 1, 0);
     if (fcntl(file.get(), F_OFD_GETLK, &rest) != 0 || rest.l_type == F_UNLCK) return std::nullopt;
     return rest.l_start == 0 ? 0 : static_cast<std::uint64_t>(rest.l_start) - 1;
 }

@@ -57,7 +57,5 @@ Result<> take_records(const io::LogStore::Write& write, Take&& take) {
     if (write.applied > 0) next(Applied{write.applied, write.settled_actions});
     return taken;
 }
-/// Returns the records of `write` as a vector, in the same order as take_records().
-std::vector<Record> records_of(const io::LogStore::Write& write);
 
 }  // namespace quorate::storage

@@ -54,7 +54,7 @@ Survey survey(Folder& folder, MemberId owner, const raft::MakeStateReader& read)
     if (!whole) seen.damage = whole.error();
     if (const auto& refusal = seen.log_state.manifest.refusal; refusal && refusal->is_copy)
         seen.damage = Error{ErrorCode::unusable_data, refusal->reason};
-    for (const CheckedFile& file : seen.files) {
+    for (const KeptFile& file : seen.files) {
         if (!seen.damage) seen.damage = file.damage;
     }
     return seen;
@@ -71,9 +71,7 @@ std::optional<MemberId> owner_of(Folder& folder) {
             std::string header(FileHeader::bytes, '\0');
             if (!file || !(*file)->read(0, header.data(), header.size())) continue;
             const MemberId owner{word_at(header, 2), word_at(header, 3)};
-            if (std::holds_alternative<FileHeader>(read_header(header, kind, *number, owner))) {
-                return owner;
-            }
+            if (read_header(header, kind, *number, owner)) return owner;
         }
     }
     return std::nullopt;

@@ -40,7 +40,7 @@ struct Survey : Recovered {
     /// The damage that prevents the member from starting. If the member can start, the first damage
     /// in any other file, such as one that is kept only for replays. Nullopt if no file is damaged.
     std::optional<Error> damage;
-    std::vector<CheckedFile> files;
+    std::vector<KeptFile> files;
 };
 Survey survey(Folder& folder, MemberId owner, const raft::MakeStateReader& read);
 /// Returns the directory id from the first valid segment or snapshot header, or nullopt if there is

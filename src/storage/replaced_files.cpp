@@ -33,15 +33,11 @@ Result<> move_in(Steps& steps) {
     const auto begins = steps.has(beginning_name);
     if (!begins) return begins.error();
     if (*begins) {
-        if (auto named = steps.rename(beginning_name, placing_name); !named) return named;
-        if (auto synced = steps.folder().sync(); !synced) return synced;
+        if (auto named = steps.rename_durably(beginning_name, placing_name); !named) return named;
     }
-    const std::string placing = placing_name + std::string("/");
-    auto names = steps.names_in(placing_name);
+    const auto names = steps.names_in(placing_name);
     if (!names) return names.error();
-    std::erase(*names, metadata_name);
-    if (auto moved = steps.move(*names, placing, ""); !moved) return moved;
-    return steps.move({metadata_name}, placing, "");
+    return steps.move_metadata_last(*names, placing_name + std::string("/"), "");
 }
 
 Result<std::string> replace_old(Steps& steps) {
@@ -109,12 +105,7 @@ Result<std::string> replace(Folder& folder, const std::string& path,
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();
     // The marker of an earlier repair is obsolete. After a crash, it would make the member report
     // an interrupted repair, and the operator would set the data aside.
-    const auto is_marked = steps.has(only_joins);
-    if (!is_marked) return is_marked.error();
-    if (*is_marked) {
-        if (auto removed = folder.remove(only_joins); !removed) return removed.error();
-        steps.on_rollback([&] { (void)mark_as_joining(folder); });
-    }
+    if (auto allowed = steps.allow_founding(); !allowed) return allowed.error();
     auto aside = replace_old(steps);
     if (!aside) return aside;
     steps.all_done();

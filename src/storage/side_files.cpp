@@ -10,29 +10,27 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr std::size_t age_words = 6;  ///< without the checksum
+std::string encode_age(const io::Age& age, std::uint64_t boot) {
+    const std::string bytes = pack(age.incarnation, age.age, boot, age.measured_at, age.wall_time);
+    return bytes + pack(checksum({}, bytes));
+}
 
 std::optional<io::Age> read_age(Folder& folder) {
     const auto bytes = read_file(folder, age_name);
-    if (!bytes || bytes->size() < (age_words + 1) * word) return std::nullopt;
-    const auto at = [&](std::size_t index) { return word_at(*bytes, index); };
-    if (at(age_words) != checksum({}, std::string_view(*bytes).substr(0, age_words * word)))
-        return std::nullopt;
-    io::Age age{{at(0), at(1)}, base::Nanos(at(2)), base::never, base::Nanos(at(5))};
-    if (at(3) != 0 && at(3) == folder.boot()) age.measured_at = base::Nanos(at(4));
+    if (!bytes) return std::nullopt;
+    io::Age age;
+    std::uint64_t boot = 0;
+    std::string_view fields = *bytes;
+    unpack(fields, age.incarnation, age.age, boot, age.measured_at, age.wall_time);
+    if (!bytes->starts_with(encode_age(age, boot))) return std::nullopt;
+    if (boot == 0 || boot != folder.boot()) age.measured_at = base::never;
     return age;
 }
 
 }  // namespace
 
 Result<> write_age(Folder& folder, const io::Age& age) {
-    std::string bytes;
-    for (const std::uint64_t each :
-         {age.incarnation.high, age.incarnation.low, static_cast<std::uint64_t>(age.age.count()),
-          folder.boot(), static_cast<std::uint64_t>(age.measured_at.count()),
-          static_cast<std::uint64_t>(age.wall_time.count())})
-        put_word(bytes, each);
-    put_word(bytes, checksum({}, bytes));
+    const std::string bytes = encode_age(age, folder.boot());
     const auto file = folder.open(age_name);
     if (!file) return replace_file(folder, age_name, bytes);
     if (auto written = (*file)->write(0, bytes); !written) return written;

@@ -51,12 +51,7 @@ private:
 Result<FileHeader> header_of(const File& file, MemberId owner, std::uint64_t number) {
     std::string begin(std::min<std::uint64_t>(file.size(), FileHeader::bytes), '\0');
     if (auto got = file.read(0, begin.data(), begin.size()); !got) return got.error();
-    auto opened = read_header(begin, FileKind::state, number, owner);
-    if (const auto* problem = std::get_if<NoHeader>(&opened)) {
-        return Error{ErrorCode::unusable_data,
-                     "cannot read " + name_of(FileKind::state, number) + ": " + problem->why};
-    }
-    return std::get<FileHeader>(opened);
+    return read_header(begin, FileKind::state, number, owner);
 }
 
 }  // namespace

@@ -43,6 +43,11 @@ Result<> Steps::rename(const std::string& from, const std::string& to) {
     return Done{};
 }
 
+Result<> Steps::rename_durably(const std::string& from, const std::string& to) {
+    if (auto renamed = rename(from, to); !renamed) return renamed;
+    return folder_.sync();
+}
+
 Result<> Steps::move(const Names& names, const std::string& from, const std::string& to) {
     for (const std::string& name : names) {
         if (auto moved = rename(from + name, to + name); !moved) return moved;
@@ -53,6 +58,12 @@ Result<> Steps::move(const Names& names, const std::string& from, const std::str
         on_rollback([this, inner] { (void)sync(inner); });
     }
     return Done{};
+}
+
+Result<> Steps::move_metadata_last(Names names, const std::string& from, const std::string& to) {
+    const bool has_metadata = std::erase(names, metadata_name) > 0;
+    if (auto moved = move(names, from, to); !moved || !has_metadata) return moved;
+    return move({metadata_name}, from, to);
 }
 
 Result<> Steps::move_aside(Names first, std::string aside) {
@@ -90,6 +101,15 @@ Result<> Steps::forbid_founding() {
     if (is_among(only_joins, *names)) return Done{};
     on_rollback([this] { (void)folder_.remove(only_joins); });
     return mark_as_joining(folder_);
+}
+
+Result<> Steps::allow_founding() {
+    const auto is_marked = has(only_joins);
+    if (!is_marked) return is_marked.error();
+    if (!*is_marked) return Done{};
+    if (auto removed = folder_.remove(only_joins); !removed) return removed;
+    on_rollback([this] { (void)mark_as_joining(folder_); });
+    return Done{};
 }
 
 Result<> Steps::sync(const std::string& name) {

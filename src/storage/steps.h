@@ -28,10 +28,13 @@ public:
     void on_rollback(std::function<void()> step) { rollback_.push_back(std::move(step)); }
 
     Result<> make_folder(const std::string& name);
-    Result<> rename(const std::string& from, const std::string& to);
+    /// Renames `from`, then syncs the data directory.
+    Result<> rename_durably(const std::string& from, const std::string& to);
     /// Moves the files `names`, then syncs the directories. `from` and `to` are path prefixes: ""
     /// for the data directory, and "name/" for a subdirectory.
     Result<> move(const Names& names, const std::string& from, const std::string& to);
+    /// Works like move(), but the metadata file arrives only after the other files are synced.
+    Result<> move_metadata_last(Names names, const std::string& from, const std::string& to);
     /// Moves the member's files, except the `joins` marker, into the subdirectory `aside`, which
     /// may already exist. Picks an unused name if `aside` is an empty string.
     ///
@@ -40,6 +43,8 @@ public:
     Result<> move_aside(Names first, std::string aside = {});
     /// Writes the `joins` marker, unless it exists.
     Result<> forbid_founding();
+    /// Removes the `joins` marker, if it exists.
+    Result<> allow_founding();
     /// Syncs the subdirectory `name`, then the data directory.
     Result<> sync(const std::string& name);
 
@@ -61,6 +66,8 @@ public:
     std::string in(const std::string& name) const { return path_ + '/' + name; }
 
 private:
+    Result<> rename(const std::string& from, const std::string& to);
+
     Folder& folder_;
     const std::string path_;
     std::vector<std::function<void()>> rollback_;

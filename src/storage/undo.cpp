@@ -72,19 +72,6 @@ Result<SetAsideFiles> find_newest_aside(const Steps& steps) {
     return SetAsideFiles{};
 }
 
-/// Moves `names` so that the metadata file arrives only after the others are synced.
-Result<> move_metadata_last(Steps& steps, Names names, const std::string& from,
-                            const std::string& to) {
-    const bool has_metadata = std::erase(names, metadata_name) > 0;
-    if (auto moved = steps.move(names, from, to); !moved || !has_metadata) return moved;
-    return steps.move({metadata_name}, from, to);
-}
-
-Result<> rename_durably(Steps& steps, const std::string& from, const std::string& to) {
-    if (auto renamed = steps.rename(from, to); !renamed) return renamed;
-    return steps.folder().sync();
-}
-
 /// Removes the subdirectory `name`, which must have no file other than a lock file.
 Result<> remove_emptied(Steps& steps, const std::string& name) {
     if (auto removed = steps.folder().remove(inside(name) + "lock"); !removed) return removed;
@@ -112,7 +99,7 @@ Result<> choose_source(Steps& steps, const std::string& path) {
                      "there is nothing to undo: the data directory " + path +
                          " has no set-aside-N directory with a member's files"};
     }
-    return rename_durably(steps, newest->directory, undo_source);
+    return steps.rename_durably(newest->directory, undo_source);
 }
 
 /// Adds the files that interrupted runs of the same repair or recovery set aside to `undo_source`.
@@ -131,7 +118,7 @@ Result<> gather_parts(Steps& steps) {
         if (!parts_owner) return parts_owner.error();
         if (*owner && *parts_owner && *owner != *parts_owner) return Done{};
         auto moved =
-            move_metadata_last(steps, part->names, inside(part->directory), inside(undo_source));
+            steps.move_metadata_last(part->names, inside(part->directory), inside(undo_source));
         if (moved) moved = remove_emptied(steps, part->directory);
         if (!moved) return moved;
     }
@@ -186,7 +173,7 @@ Result<> move_present_files_out(Steps& steps) {
         steps.on_rollback([&steps, marker] { (void)steps.folder().remove(marker); });
     }
     if (auto synced = steps.sync(undo_target); !synced) return synced;
-    return rename_durably(steps, undo_source, undo_placing);
+    return steps.rename_durably(undo_source, undo_placing);
 }
 
 Result<> move_old_files_in(Steps& steps) {
@@ -195,27 +182,21 @@ Result<> move_old_files_in(Steps& steps) {
     // Keep any other files, such as an operator's notes, in a set-aside directory.
     const auto others = std::stable_partition(names->begin(), names->end(), is_set_aside_by_repair);
     auto moved = steps.move({others, names->end()}, inside(undo_placing), inside(undo_target));
-    if (moved)
-        moved = move_metadata_last(steps, {names->begin(), others}, inside(undo_placing), "");
+    if (moved) moved = steps.move_metadata_last({names->begin(), others}, inside(undo_placing), "");
     return moved ? remove_emptied(steps, undo_placing) : moved;
 }
 
 /// Removes the `joins` marker if the restored files include a snapshot, and gives `undo_target` its
 /// final name. Files without a snapshot may be those of a repaired member, so they keep the marker.
 Result<std::string> complete_undo(Steps& steps) {
-    Folder& folder = steps.folder();
-    const auto names = folder.names();
+    const auto names = steps.folder().names();
     if (!names) return names.error();
-    const bool has_data = std::any_of(names->begin(), names->end(), [](const std::string& name) {
-        return number_in(name, FileKind::state).has_value();
-    });
-    if (has_data && is_among(only_joins, *names)) {
-        if (auto removed = folder.remove(only_joins); !removed) return removed.error();
-        steps.on_rollback([&folder] { (void)mark_as_joining(folder); });
+    if (!numbers_in(*names, FileKind::state).empty()) {
+        if (auto allowed = steps.allow_founding(); !allowed) return allowed.error();
     }
     if (auto dated = steps.make_newest(undo_target); !dated) return dated.error();
     const std::string aside = unused_aside(*names);
-    if (auto named = rename_durably(steps, undo_target, aside); !named) return named.error();
+    if (auto named = steps.rename_durably(undo_target, aside); !named) return named.error();
     return steps.in(aside);
 }
 

@@ -36,12 +36,14 @@ bool World::carry_out(Node& node, Moment now, raft::Output& out) {
 
 void World::persist(Node& node, raft::Output& out) {
     Disk::Write write;
-    for (storage::Record& record : storage::records_of({.hard_state = out.hard_state,
-                                   .received = out.snapshot,
-                                   .truncate_from = out.truncate_from,
-                                   .entries = std::move(out.entries)})) {
-        write.add(std::move(record));
-    }
+    const io::LogStore::Write records{.hard_state = out.hard_state,
+                                      .received = out.snapshot,
+                                      .truncate_from = out.truncate_from,
+                                      .entries = std::move(out.entries)};
+    (void)storage::take_records(records, [&](const auto& record) -> Result<> {
+        write.add(record);
+        return Done{};
+    });
     write.last_persisting = out.last_persisting;
     write.term = node.raft->term();
     write.after = std::move(out.send_after_persist);

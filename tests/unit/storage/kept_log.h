@@ -143,10 +143,10 @@ private:
 
     bool write(LogWriter& log_writer) {
         const io::LogStore::Write write = draw();
-        for (Record& record : records_of(write)) {
-            log_.take(record);
-            records_.push_back(std::move(record));
-        }
+        (void)take_records(write, [this](const auto& record) -> Result<> {
+            log_.take(records_.emplace_back(record));
+            return Done{};
+        });
         if (!log_writer.add(write) || !log_writer.sync()) return false;
         confirmed_ = records_.size();
         // Committed entries are never truncated.
