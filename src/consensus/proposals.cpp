@@ -56,25 +56,19 @@ void StateMachine::take_proposal(std::uint64_t index, OpenPoll& command, Effects
         return;
     }
     // The group forgets old results, so the poll's id alone could not prevent a second poll.
-    if (const auto before = seen_requests_.apply(
-            proposer, {command.request, terms.settled_below, terms.again}, index)) {
+    if (auto repeated =
+            record_request(index, proposer, {command.request, terms.settled_below, terms.again})) {
         if (const PollClosed* result = find_result(command.poll))
             effects.push_back(
                 report_of_proposal(*this, proposer, command.request, terms.machine, *result));
-        effects.push_back(Repeated{proposer,
-                                   command.request,
-                                   *before & ~SeenRequests::refused,
-                                   terms.again,
-                                   (*before & SeenRequests::refused) != 0,
-                                   {},
-                                   command.poll});
+        repeated->poll = command.poll;
+        effects.push_back(std::move(*repeated));
         return;
     }
     const Result<CommandVersions> versions = user_machines_.check_proposal(terms.machine, proposer);
     std::optional<Error> problem = versions ? find_problem_in(command) : versions.error();
-    if (problem) seen_requests_.was_refused(proposer, command.request);
-    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
     if (problem) {
+        seen_requests_.was_refused(proposer, command.request);
         effects.push_back(
             PollRejected{command.poll, proposer, command.request, std::move(*problem)});
         return;

@@ -27,11 +27,8 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change) {
         return refusal(0, {ErrorCode::bad_argument,
                            "invalid identities: expected at most 16, of at most 1024 bytes each"});
     }
-    if (parts.empty() || parts.size() > registry::max_parts) {
-        return refusal(0, {ErrorCode::bad_argument,
-                           "invalid transaction: expected 1 to 1024 operations, got " +
-                               std::to_string(parts.size())});
-    }
+    if (parts.empty() || parts.size() > registry::max_parts)
+        return refusal(0, *registry::find_problem_in(parts));
     std::size_t bytes = 0;
     for (std::size_t i = 0; i < parts.size(); ++i) {
         if (auto wrong = registry::find_problem_in(parts.subspan(i, 1))) {
@@ -59,7 +56,9 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
     // command, as is done for ordered messages.
     if (session == sessions_.end()) return;
     const bool visits = command.visit != 0;
-    if (!visits && is_repeated(index, command, effects)) return;
+    const SeenRequests::Request request{command.request, command.settled_below, command.again};
+    if (auto repeated = visits ? std::nullopt : record_request(index, command.from, request))
+        return effects.push_back(std::move(*repeated));
     registry::Outcome outcome = change_registry(index, command, visits ? 0 : session->second);
     if (outcome.error && !visits) seen_requests_.was_refused(command.from, command.request);
     effects.push_back(
@@ -84,19 +83,6 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
     std::erase_if(orphaned_locks_,
                   [this](std::uint64_t ended) { return !registry_.locks().contains(ended); });
     return outcome;
-}
-
-bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& command,
-                               Effects& effects) {
-    const auto before = seen_requests_.apply(
-        command.from, {command.request, command.settled_below, command.again}, index);
-    if (before) {
-        effects.push_back(Repeated{command.from, command.request, *before & ~SeenRequests::refused,
-                                   command.again, (*before & SeenRequests::refused) != 0});
-        return true;
-    }
-    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
-    return false;
 }
 
 /// Returns the registry's change number (ZooKeeper's zxid) for log index `index`:

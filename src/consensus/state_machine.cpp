@@ -74,6 +74,16 @@ void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& e
     effects.push_back(Ordered{index, std::move(command)});
 }
 
+std::optional<Repeated> StateMachine::record_request(std::uint64_t index, MemberId from,
+                                                     const SeenRequests::Request& request) {
+    if (const auto before = seen_requests_.apply(from, request, index)) {
+        return Repeated{from, request.serial, *before & ~SeenRequests::refused, request.again,
+                        (*before & SeenRequests::refused) != 0};
+    }
+    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
+    return std::nullopt;
+}
+
 void StateMachine::store_command(std::uint64_t index, const OrderedMessage& message,
                                  Effects& effects) {
     const auto command = AddressedCommand::read(message.data.view());
@@ -82,12 +92,10 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
         return;
     }
     Payload name(command->machine, message.data.owner());
-    const auto before = seen_requests_.apply(
-        message.from, {message.request, message.settled_below, message.again}, index);
-    if (before) {
-        effects.push_back(Repeated{message.from, message.request, *before & ~SeenRequests::refused,
-                                   message.again, (*before & SeenRequests::refused) != 0,
-                                   std::move(name)});
+    if (auto repeated = record_request(index, message.from,
+                                       {message.request, message.settled_below, message.again})) {
+        repeated->machine = std::move(name);
+        effects.push_back(std::move(*repeated));
         return;
     }
     std::optional<Error> error;
@@ -101,7 +109,6 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
                                            message.provisional);
     }
     if (error) seen_requests_.was_refused(message.from, message.request);
-    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
     effects.push_back(
         CommandStored{message.from, message.request, index, std::move(name), std::move(error)});
 }

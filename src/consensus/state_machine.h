@@ -451,6 +451,10 @@ private:
     void take(std::uint64_t index, const RaiseEpoch& command, Effects& effects);
     void take(std::uint64_t index, const Expire& command, Effects& effects);
     void take(std::uint64_t index, const ControlMachine& command, Effects& effects);
+    /// Records a new request of a member of the roster. For a duplicate, returns its effect
+    /// instead.
+    std::optional<Repeated> record_request(std::uint64_t index, MemberId from,
+                                           const SeenRequests::Request& request);
     void store_command(std::uint64_t index, const OrderedMessage& message, Effects& effects);
     // proposals.cpp
     void take_proposal(std::uint64_t index, OpenPoll& command, Effects& effects);
@@ -464,7 +468,6 @@ private:
 
     registry::Outcome change_registry(std::uint64_t index, const ChangeRegistry& command,
                                       std::uint64_t session);
-    bool is_repeated(std::uint64_t index, const ChangeRegistry& command, Effects& effects);
     void begin_session(MemberId member);
     void end_session(std::uint64_t index, MemberId member, Departure reason);
     void find_orphaned_locks();
