@@ -1,7 +1,5 @@
 #include "registry/pages.h"
 
-#include <array>
-
 #include "registry/access.h"
 #include "registry/path.h"
 
@@ -83,16 +81,6 @@ private:
 };
 
 }  // namespace
-
-bool read_page(const Tree& tree, const PageRequest& wanted,
-               const std::function<void(const std::string& path, const Node& node)>& found) {
-    const std::array subtree{Subtree{std::string(wanted.path), wanted.levels}};
-    return read_subtrees(tree, {subtree, wanted.after, wanted.most_nodes, wanted.most_bytes},
-                         [&](const std::string& path, const Node& node, std::string_view) {
-                             found(path, node);
-                         })
-        .more;
-}
 
 PageEnd read_subtrees(const Tree& tree, const SubtreesRequest& wanted, const FoundNode& found) {
     Page page(wanted, found);

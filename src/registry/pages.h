@@ -12,37 +12,23 @@
 
 namespace quorate::registry {
 
-struct PageRequest {
-    std::string_view path;
-    std::uint32_t levels = 0;  ///< The number of levels to list below `path`.
-    /// The path after which to resume, if any. That node need not exist any more.
-    std::string_view after = {};
-    std::size_t most_nodes = SIZE_MAX;
-    /// The limit on the page's total data size. The first node is included even if it exceeds the
-    /// limit.
-    std::size_t most_bytes = SIZE_MAX;
-};
-
-/// Calls `found` with each node of the page and its path. Returns true if more nodes follow.
-/// Returns false after the last page, if `wanted.path` does not exist, or if a non-empty
-/// `wanted.after` does not start with `wanted.path`.
-bool read_page(const Tree& tree, const PageRequest& wanted,
-               const std::function<void(const std::string& path, const Node& node)>& found);
-
 inline constexpr std::uint32_t all_data = UINT32_MAX;
 
 /// One of the subtrees of a read.
 struct Subtree {
     std::string path;
-    std::uint32_t levels = 0;
+    std::uint32_t levels = 0;                 ///< The number of levels to list below `path`.
     std::uint32_t max_data_bytes = all_data;  ///< How much of each node's data is wanted.
 };
 
 struct SubtreesRequest {
     std::span<const Subtree> subtrees;
-    std::string_view after = {};  ///< As in PageRequest. It applies to the first subtree.
+    /// The path in the first subtree after which to resume, if any. That node need not exist any
+    /// more. The subtree yields no nodes if this does not start with its path.
+    std::string_view after = {};
     std::size_t max_nodes = SIZE_MAX;
-    std::size_t max_bytes = SIZE_MAX;  ///< Only the wanted data counts.
+    /// The limit on the page's wanted data. The first node is included even if it exceeds it.
+    std::size_t max_bytes = SIZE_MAX;
 };
 
 struct PageEnd {
@@ -56,7 +42,7 @@ struct PageEnd {
 using FoundNode =
     std::function<void(const std::string& path, const Node& node, std::string_view data)>;
 
-/// Like read_page(), but fills one page from several subtrees in turn.
+/// Fills one page from the subtrees in turn, and calls `found` with each of its nodes.
 PageEnd read_subtrees(const Tree& tree, const SubtreesRequest& wanted, const FoundNode& found);
 
 }  // namespace quorate::registry

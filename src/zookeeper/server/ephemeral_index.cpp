@@ -19,13 +19,12 @@ void EphemeralIndex::follow(std::span<const registry::Recorded> changes,
 bool EphemeralIndex::scan(const registry::Tree& tree, std::size_t most_nodes) {
     if (is_complete_) return true;
     const std::string after = scanned_until_;
-    const registry::PageRequest next{
-        .path = "/", .levels = registry::max_depth, .after = after, .most_nodes = most_nodes};
-    is_complete_ = !registry::read_page(
-        tree, next, [this](const std::string& path, const registry::Node& node) {
-            scanned_until_ = path;
-            add(path, node);
-        });
+    const registry::Subtree whole{"/", registry::max_depth};
+    const auto found = [this](const std::string& path, const registry::Node& node, auto /*data*/) {
+        scanned_until_ = path;
+        add(path, node);
+    };
+    is_complete_ = !registry::read_subtrees(tree, {{&whole, 1}, after, most_nodes}, found).more;
     return is_complete_;
 }
 

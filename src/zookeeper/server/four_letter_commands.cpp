@@ -207,11 +207,11 @@ std::string FourLetterCommands::sessions() const {
         "Sessions on this server (" + std::to_string(server_.by_session_.size()) + "):\n";
     for (const auto& [session, id] : server_.by_session_) text += hexadecimal(session) + '\n';
     std::map<SessionId, std::vector<std::string>> owned;
-    const registry::PageRequest all{.path = "/", .levels = registry::max_depth};
-    registry::read_page(server_.store_.tree(), all,
-                        [&](const std::string& path, const registry::Node& node) {
-                            if (node.session != 0) owned[node.session].push_back(path);
-                        });
+    const registry::Subtree whole{"/", registry::max_depth};
+    registry::read_subtrees(server_.store_.tree(), {{&whole, 1}},
+                            [&](const std::string& path, const registry::Node& node, auto) {
+                                if (node.session != 0) owned[node.session].push_back(path);
+                            });
     text +=
         "ephemeral nodes dump:\nSessions with Ephemerals (" + std::to_string(owned.size()) + "):\n";
     for (const auto& [session, paths] : owned) {

@@ -21,16 +21,17 @@ Tree tree_of(const std::vector<std::string>& paths) {
     return registry.tree();
 }
 
+/// Returns the paths of all pages that follow the path `after`.
 std::vector<std::string> read(const Tree& tree, std::string_view path, std::uint32_t levels,
-                              std::size_t most_nodes = 100, std::size_t most_bytes = 1000) {
+                              std::size_t max_nodes = 100, std::size_t max_bytes = 1000,
+                              std::string after = {}) {
     std::vector<std::string> all;
-    PageRequest wanted{path, levels, {}, most_nodes, most_bytes};
-    std::string last;
-    while (read_page(tree, wanted,
-                     [&](const std::string& found, const Node&) { all.push_back(found); })) {
-        last = all.back();
-        wanted.after = last;
-    }
+    const Subtree subtree{std::string(path), levels};
+    const auto add = [&](const std::string& found, const Node&, std::string_view) {
+        all.push_back(found);
+    };
+    while (read_subtrees(tree, {{&subtree, 1}, after, max_nodes, max_bytes}, add).more)
+        after = all.back();
     return all;
 }
 
@@ -66,13 +67,8 @@ TEST(Pages, CoverTheWholeTreeForAnyPageSize) {
 
 TEST(Pages, ResumeAfterARemovedNode) {
     const Tree tree = tree_of({"/a", "/c"});
-    std::vector<std::string> found;
-    const PageRequest wanted{"/", 2, "/b/x", 10, 10};
-    EXPECT_FALSE(read_page(tree, wanted,
-                           [&](const std::string& path, const Node&) { found.push_back(path); }));
-    EXPECT_EQ(found, std::vector<std::string>{"/c"});
-    EXPECT_FALSE(read_page(tree, {"/a", 2, "/", 10, 10}, [](const std::string&, const Node&) {}))
-        << "that is not below it";
+    EXPECT_EQ(read(tree, "/", 2, 10, 10, "/b/x"), std::vector<std::string>{"/c"});
+    EXPECT_TRUE(read(tree, "/a", 2, 10, 10, "/").empty()) << "that is not below it";
 }
 
 TEST(Pages, EndInsideOrBetweenSubtreesAndCountOnlyTheWantedData) {
