@@ -7,16 +7,13 @@
 #include "bench/bare/start.h"
 #include "bench/process_cost.h"
 #include "bench/stopwatch.h"
+#include "support/milliseconds.h"
 
 namespace quorate::bench {
 
 namespace {
 
 using std::chrono::seconds;
-
-std::string in_ms(Duration duration) {
-    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
-}
 
 std::vector<std::string> member_arguments(const std::vector<Port>& ports, std::size_t index,
                                           const Timing& timing, std::size_t size,
@@ -32,13 +29,13 @@ std::vector<std::string> member_arguments(const std::vector<Port>& ports, std::s
                                           "off",
                                           "--json",
                                           "--heartbeat-ms",
-                                          in_ms(timing.heartbeat),
+                                          std::to_string(support::whole_ms(timing.heartbeat)),
                                           "--election-min-ms",
-                                          in_ms(timing.election_min),
+                                          std::to_string(support::whole_ms(timing.election_min)),
                                           "--election-max-ms",
-                                          in_ms(timing.election_max),
+                                          std::to_string(support::whole_ms(timing.election_max)),
                                           "--peer-timeout-ms",
-                                          in_ms(timing.peer_timeout)};
+                                          std::to_string(support::whole_ms(timing.peer_timeout))};
     for (std::size_t seed = 0; seed < std::min(seeds, ports.size()); ++seed) {
         if (seed == index) continue;
         arguments.push_back("--seed");

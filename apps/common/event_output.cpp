@@ -7,6 +7,7 @@
 #include "apps/common/option_words.h"
 #include "apps/common/wall_time.h"
 #include "support/base64.h"
+#include "support/milliseconds.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
@@ -359,15 +360,15 @@ void add_status(Json& reply, const GroupStatus& status) {
     if (!status.other_leader.empty()) reply["other_leader"] = status.other_leader;
     if (status.silent_holder) reply["silent_holder"] = true;
     if (!status.timing) return;
-    const auto in_ms = [](Duration time) {
-        const std::chrono::duration<double, std::milli> exact = time;
-        const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(time);
-        return whole == time ? Json(whole.count()) : Json(exact.count());
+    const auto add_timing = [&](const char* name, Duration time) {
+        const bool is_whole = time % std::chrono::milliseconds(1) == Duration::zero();
+        reply["timing"][name] =
+            is_whole ? Json(support::whole_ms(time)) : Json(support::fractional_ms(time));
     };
-    reply["timing"] = {{"heartbeat_ms", in_ms(status.timing->heartbeat)},
-                       {"election_min_ms", in_ms(status.timing->election_min)},
-                       {"election_max_ms", in_ms(status.timing->election_max)},
-                       {"peer_timeout_ms", in_ms(status.timing->peer_timeout)}};
+    add_timing("heartbeat_ms", status.timing->heartbeat);
+    add_timing("election_min_ms", status.timing->election_min);
+    add_timing("election_max_ms", status.timing->election_max);
+    add_timing("peer_timeout_ms", status.timing->peer_timeout);
     reply["disk_full"] = status.disk_full;
     reply["disk_stalled"] = status.disk_stalled;
     reply["clock_offset_ns"] = status.clock_offset ? Json(status.clock_offset->count()) : Json();

@@ -4,6 +4,8 @@
 #include <iomanip>
 #include <sstream>
 
+#include "support/milliseconds.h"
+
 namespace quorate::apps {
 
 nlohmann::ordered_json describe_path(const PathStatus& path) {
@@ -23,8 +25,7 @@ std::string readable_path(const PathStatus& path) {
     if (path.state == PathState::tcp_only) {
         text << " (UDP is blocked, or a UDP port is taken)";
     } else if (path.state == PathState::up) {
-        text << std::fixed << std::setprecision(2) << ", round trip "
-             << std::chrono::duration<double, std::milli>(path.round_trip).count() << " ms, loss "
+        text << ", round trip " << support::in_ms(path.round_trip, 2) << ", loss " << std::fixed
              << std::setprecision(1) << 100 * path.loss << '%';
     }
     return text.str();

@@ -1,7 +1,6 @@
 #include "apps/query/query_output.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <sstream>
 
 #include "apps/common/budget_output.h"
@@ -14,6 +13,7 @@
 #include "apps/common/transfer_output.h"
 #include "apps/common/verdict.h"
 #include "apps/common/wall_time.h"
+#include "support/milliseconds.h"
 #include "support/safe_text.h"
 
 namespace quorate::apps {
@@ -35,13 +35,6 @@ std::string name_in(const std::vector<MemberInfo>& members, MemberId id) {
 std::string who(const std::string& name, MemberId id) {
     if (!id) return "none";
     return name.empty() ? short_id(id) : name + " (" + short_id(id) + ")";
-}
-
-std::string in_ms(Duration duration) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.3f ms",
-                  std::chrono::duration<double, std::milli>(duration).count());
-    return text;
 }
 
 Json describe_vote(const ElectionVote& vote) {
@@ -345,7 +338,7 @@ std::string readable_elections(const InspectedElections& inspected) {
     std::ostringstream text;
     for (const ElectionRecord& election : inspected.elections) {
         text << wall_time(election.began_ns) << "  term " << election.term << ": "
-             << title_of(election) << ", after " << in_ms(election.took) << '\n'
+             << title_of(election) << ", after " << support::in_ms(election.took, 3) << '\n'
              << "    cause: " << reason_of(election.trigger);
         if (election.previous_leader) {
             text << "; previous leader: "
@@ -353,7 +346,8 @@ std::string readable_elections(const InspectedElections& inspected) {
         }
         text << '\n';
         for (const ElectionVote& vote : election.votes) {
-            text << "    " << in_ms(vote.after) << "  " << who(vote.voter_name, vote.voter)
+            text << "    " << support::in_ms(vote.after, 3) << "  "
+                 << who(vote.voter_name, vote.voter)
                  << (vote.answer == VoteAnswer::granted ? " voted for " : " did not vote for ")
                  << short_id(vote.candidate) << " in term " << vote.term
                  << (vote.pre_vote ? " (pre-vote)" : "");
@@ -438,7 +432,7 @@ std::string readable_polls(const InspectedPolls& inspected) {
         }
         if (poll.fate != ActionFate::none) {
             text << "    action at " << inspected.name << ": " << to_string(poll.fate)
-                 << (poll.lateness ? ", " + in_ms(*poll.lateness) + " late\n" : "\n");
+                 << (poll.lateness ? ", " + support::in_ms(*poll.lateness, 3) + " late\n" : "\n");
         }
         if (!poll.reason.empty()) text << "    reason: " << support::escaped(poll.reason) << '\n';
     }

@@ -5,6 +5,7 @@
 #include "support/enum_names.h"
 #include "support/hex.h"
 #include "support/host_text.h"
+#include "support/milliseconds.h"
 
 namespace quorate::support {
 namespace {
@@ -27,6 +28,13 @@ TEST(Hex, PadsToTheWidthAndNeverTruncates) {
     append_hex(text += ' ', UINT64_MAX, 1);
     append_hex(text += ' ', 0x2f, 2, upper_case_hex);
     EXPECT_EQ(text, "0 000a ffffffffffffffff 2F");
+}
+
+TEST(InMs, TruncatesWholeMillisecondsAndRoundsDecimals) {
+    const std::chrono::nanoseconds time(1'999'600);
+    EXPECT_EQ(in_ms(time), "1 ms");
+    EXPECT_EQ(in_ms(time, 3), "2.000 ms");
+    EXPECT_EQ(in_ms(-time, 4), "-1.9996 ms");
 }
 
 TEST(HostIn, RemovesTheSchemeThePortAndBrackets) {
