@@ -208,7 +208,7 @@ void describe(Fields<schema_log::CloseSession> fields, CloseClient& close) {
 }
 
 /// Ordered messages are frequent too, but have a faster path (ordered_bytes.h).
-void describe_rare(Fields<schema_log::Command> fields, Command& command) {
+[[gnu::noinline]] void describe_rare(Fields<schema_log::Command> fields, Command& command) {
     if (auto* message = CASE(Ordered, OrderedMessage, command)) return RECORD(Ordered, *message);
     if (auto* join = CASE(Join, Join, command)) return RECORD(Join, join->member);
     if (auto* leave = CASE(Leave, Leave, command)) return RECORD(Leave, *leave);
@@ -251,7 +251,8 @@ void describe(Fields<schema_log::Command, mode> fields, Command& command) {
     describe_rare(fields, command);
 }
 
-Payload encode_by_schema(const Command& command) {
+/// Inlining lets the compiler reduce the measuring pass to a few additions.
+[[gnu::flatten]] Payload encode_by_schema(const Command& command) {
     FlatBuilder message(1 + record_words<schema_log::Command>(command));
     write_record(message.initRoot<schema_log::Command>(), command);
     return message.finish();

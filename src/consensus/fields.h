@@ -169,16 +169,21 @@ struct Pass {
     template <class Reader, class Builder, class Values, class Visit>
     void each(Reader reader, Builder builder, const char* problem, Values& values,
               std::size_t max_size, const Visit& visit) const {
+        using Element = decltype(reader[0]);
         if (reads()) {
             consensus::require(reader.size() <= max_size, problem);
-            for (const auto element : reader)
-                visit(nested(element, nullptr), decltype(&*values.begin()){});
-            return;
+            for (const Element element : reader)
+                visit(Pass<Mode::read>{owner}.nested(element, nullptr),
+                      decltype(&*values.begin()){});
+        } else if (measures()) {
+            ++*words;  // for the list's tag
+            for (auto& value : values)
+                visit(Pass<Mode::measure>{nullptr, words}.nested(Element(), nullptr), &value);
+        } else {
+            unsigned i = 0;
+            for (auto& value : values)
+                visit(Pass<Mode::write>{}.nested(Element(), builder[i++]), &value);
         }
-        if (measures()) ++*words;  // for the list's tag
-        unsigned i = 0;
-        for (auto& value : values)
-            visit(nested(decltype(reader[0])(), writes() ? builder[i++] : nullptr), &value);
     }
 
     template <class Reader, class Builder, class Describe, class Values, class... More>
@@ -189,7 +194,11 @@ struct Pass {
             consensus::require(reader.size() <= max_size, problem);
             allocate_list(values, reader.size());
         }
-        if constexpr (std::is_class_v<Wire> && !std::is_same_v<Wire, capnp::Text::Reader>) {
+        if constexpr (std::is_same_v<Wire, schema_log::Id::Reader>) {
+            if (measures()) *words += 1 + values.size() * capnp::sizeInWords<schema_log::Id>();
+            if (writes()) write_ids(builder, values);
+            for (unsigned i = 0; i < reader.size(); ++i) values[i] = read_id<MemberId>(reader[i]);
+        } else if constexpr (std::is_class_v<Wire> && !std::is_same_v<Wire, capnp::Text::Reader>) {
             if (measures()) ++*words;  // for the list's tag
             for (unsigned i = 0; i < values.size(); ++i) {
                 describe(nested(reads() ? reader[i] : Wire(), writes() ? builder[i] : nullptr),
@@ -283,7 +292,7 @@ std::size_t record_words(const Record& record, const More&... more) {
 
 /// EACH(Name, container, max_size, visit) describes a list of structs that LIST cannot fill, such
 /// as a map. It calls visit(fields, element) for each struct. If the pass decodes, `element` is
-/// null, and `visit` must store the struct itself.
+/// null, and `visit` must store the struct itself. Its `fields` have a fixed Mode.
 #define EACH(Name, values, ...)                                                      \
     fields.each(FIELD_ACCESS(Name, ::quorate::consensus::count_of((values).size())), \
                 "invalid " #Name, values, __VA_ARGS__)

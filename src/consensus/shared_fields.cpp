@@ -36,11 +36,6 @@ void require_distinct(const std::vector<MemberRecord>& roster) {
         require(ids.insert(member.id).second, "a roster lists a member twice");
 }
 
-void describe(Fields<schema_log::Id> fields, MemberId& id) {
-    FIELD(High, id.high);
-    FIELD(Low, id.low);
-}
-
 void describe(Fields<schema_log::Property> fields, Property& property) {
     FIELD(Name, property.name);
     FIELD(Value, property.value);
@@ -101,14 +96,6 @@ void describe(Fields<schema_log::ActionTerms> fields, ActionTerms& terms) {
     FIELD(StrayedNs, terms.strayed, valid_time);
     FIELD(IsRelative, terms.is_relative);
     FIELD(OriginNs, terms.origin, TimeRange{-valid_time.max});
-}
-
-void describe(Fields<schema_log::PollStart> fields, PollStart& start) {
-    // Sums of these times must not overflow.
-    constexpr TimeRange range{base::Nanos(0), base::never};
-    FIELD(GroupTimeNs, start.group_time, range);
-    FIELD(StrayedNs, start.strayed, range);
-    FIELD(RealtimeNs, start.realtime, range);
 }
 
 }  // namespace quorate::consensus

@@ -18,7 +18,6 @@ bool is_strictly_ascending(const Range& values, Projection key = {}) {
     return std::ranges::adjacent_find(values, std::greater_equal{}, key) == values.end();
 }
 
-void describe(Fields<schema_log::Id> fields, MemberId& id);
 void describe(Fields<schema_log::Property> fields, Property& property);
 void describe(Fields<schema_log::MemberRecord> fields, MemberRecord& member);
 /// Accepts any combination of kind and durability, so that a member can refuse one that it does
@@ -27,7 +26,15 @@ void describe(Fields<schema_log::GroupSpec> fields, GroupSpec& spec);
 void describe(Fields<schema_log::Timing> fields, Timing& timing);
 void describe(Fields<schema_log::Founding> fields, Founding& founding);
 void describe(Fields<schema_log::ActionTerms> fields, ActionTerms& terms);
-void describe(Fields<schema_log::PollStart> fields, PollStart& start);
+
+template <Mode mode>
+void describe(Fields<schema_log::PollStart, mode> fields, PollStart& start) {
+    // Sums of these times must not overflow.
+    constexpr TimeRange range{base::Nanos(0), base::never};
+    FIELD(GroupTimeNs, start.group_time, range);
+    FIELD(StrayedNs, start.strayed, range);
+    FIELD(RealtimeNs, start.realtime, range);
+}
 
 /// Throws Invalid if two members of `roster` have the same id.
 void require_distinct(const std::vector<MemberRecord>& roster);

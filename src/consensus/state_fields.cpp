@@ -65,7 +65,8 @@ void describe(Fields<schema_log::Poll> fields, Poll& poll) {
     require(!poll.certain() || poll.waits_for_stamp(), "an open poll is already decided");
 }
 
-void describe(Fields<schema_log::PollResult> fields, PollClosed& result) {
+template <Mode mode>
+void describe(Fields<schema_log::PollResult, mode> fields, PollClosed& result) {
     ID(Poll, result.poll, required);
     FIELD(Index, result.index);
     FIELD(YesVotes, result.yes_votes);
