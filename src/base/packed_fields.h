@@ -66,7 +66,8 @@ bool unpack(std::string_view& bytes, Fields&&... fields) {
     if (bytes.size() < packed_size<width>(fields...)) return false;
     for_each_number(std::tie(fields...), [&]<class Number>(Number& number) {
         char padded[8] = {};
-        bytes.remove_prefix(bytes.copy(padded, width));
+        std::copy_n(bytes.data(), width, padded);
+        bytes.remove_prefix(width);
         number = static_cast<Number>(load_le64(padded));
     });
     return true;

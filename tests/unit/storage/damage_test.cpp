@@ -1,4 +1,5 @@
 // Corruption of synced data is always reported, with the file and the offset.
+#include <algorithm>
 #include <utility>
 
 #include "storage/file_names.h"
@@ -238,6 +239,18 @@ TEST_F(StoredData, ReportsATruncatedLogButAcceptsAnEmptyFolder) {
     EXPECT_NE(problem(), "none") << "the manifest shows that there was a log";
     ASSERT_TRUE(folder.remove(manifest_name));
     EXPECT_EQ(problem(), "none") << "an empty folder is a new member's";
+}
+
+TEST_F(StoredData, HasADamagedSegmentIfABlockIsTooShortForItsKind) {
+    const FileKey key{owner, *number_in(log, FileKind::log), 0};
+    std::string bytes = FileHeader{FileKind::log, key, {1}}.text();
+    put_block(bytes, key, {Block::Kind::beginning, 1, 0, LogEnd{}.text()});
+    put_block(bytes, key, {Block::Kind::truncation, 2, 0, {}});
+    ASSERT_TRUE(replace_file(folder, log, bytes));
+    const std::vector<KeptFile> checked = check_files(folder, owner);
+    const auto file = std::ranges::find(checked, log, &KeptFile::name);
+    ASSERT_NE(file, checked.end());
+    EXPECT_TRUE(file->damage);
 }
 
 }  // namespace
