@@ -7,19 +7,8 @@
 
 namespace quorate::group {
 
-class Services {
-public:
-    Services(Context& context, GroupState& group, Peers& peers, FrameSender& sender,
-             io::Transport& transport, io::Mailbox& mailbox, ElectionHoldOff& hold_off)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          transport_(transport),
-          mailbox_(mailbox),
-          hold_off_(hold_off) {}
-
-protected:
+/// Classes inherit it privately, so its members are named like their own.
+struct Services {
     const Services& services() const { return *this; }
     Nanos now() const { return context_.now(); }
     /// Returns whether this member holds Raft's lease. It must be in an incarnation.

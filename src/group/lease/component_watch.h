@@ -6,16 +6,15 @@
 // members that could take a lease which no component has seen (raft::Attention).
 #pragma once
 
-#include "group/core/context.h"
 #include "group/lease/component_data.h"
 #include "raft/types.h"
 
 namespace quorate::group {
 
-class ComponentWatch {
+class ComponentWatch : Services {
 public:
-    ComponentWatch(const Context& context, io::Mailbox& mailbox, ComponentData& data)
-        : context_(context), mailbox_(mailbox), data_(data) {}
+    ComponentWatch(const Services& services, ComponentData& data)
+        : Services(services), data_(data) {}
 
     /// Samples the component's progress.
     void on_turn();
@@ -38,8 +37,6 @@ private:
     /// Returns whether the component has made progress for `lapse_after` without a lapse.
     bool is_steady() const { return since_lapse_ - stalled_for() >= lapse_after; }
 
-    const Context& context_;
-    io::Mailbox& mailbox_;
     ComponentData& data_;
     Nanos sampled_at_ = base::long_ago;
     Nanos silent_for_{};   ///< The time since the component's last call.

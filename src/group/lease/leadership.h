@@ -97,7 +97,7 @@ private:
     void update_raft() const;
 
     ComponentData data_{*this};
-    ComponentWatch component_{context_, mailbox_, data_};
+    ComponentWatch component_{*this, data_};
     bool has_timed_out_ = false;
     bool yields_ = false;       ///< The last result of withdraw_unseen_lease().
     bool is_relieved_ = false;  ///< True from yielding in silence until a call or a new leadership.

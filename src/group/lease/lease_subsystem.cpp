@@ -8,7 +8,7 @@
 namespace quorate::group {
 
 void LeaseSubsystem::handle(const io::Resign& command) {
-    if (program_) program_->on_planned_stop("the component resigned");
+    on_planned_stop("the component resigned");
     leadership_.withdraw();
     leadership_.resign(command.pause);
     context_.done(command.request);
@@ -45,7 +45,7 @@ void LeaseSubsystem::apply_readiness() {
         return;
     }
     if (!program_) {
-        program_.emplace(context_, group_, leadership_, properties_, proposer_, messages_.direct(),
+        program_.emplace(services(), leadership_, properties_, proposer_, messages_.direct(),
                          status_.publisher());
     }
     program_->on_readiness();
@@ -63,9 +63,7 @@ void LeaseSubsystem::member_ends() {
 }
 
 void LeaseSubsystem::leader_elected(MemberId leader) {
-    if (!program_) return;
-    program_->on_leader_elected({group_.epoch(), group_.term()},
-                                status_.why_elected(leader, group_.term()));
+    if (program_) program_->on_leader_elected(status_.why_elected(leader, group_.term()));
 }
 
 void LeaseSubsystem::on_heartbeat() {

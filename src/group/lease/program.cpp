@@ -7,18 +7,16 @@
 
 namespace quorate::group {
 
-Program::Program(Context& context, const GroupState& group, Leadership& leadership,
-                 Properties& properties, Proposer& proposer, Messages& messages,
-                 StatusPublisher& publisher)
-    : context_(context),
-      group_(group),
+Program::Program(const Services& services, Leadership& leadership, Properties& properties,
+                 Proposer& proposer, Messages& messages, StatusPublisher& publisher)
+    : Services(services),
       leadership_(leadership),
       properties_(properties),
       proposer_(proposer),
       messages_(messages),
       publisher_(publisher) {
-    shared_.set_name(context.options.name);
-    if (group.leader()) shared_.on_leader_elected(token(), ElectionTrigger::unknown);
+    shared_.set_name(context_.options.name);
+    if (group_.leader()) on_leader_elected(ElectionTrigger::unknown);
     // After a rejoin, the property still has the state of the previous member.
     (void)reserve_property(properties);
 }
@@ -190,10 +188,6 @@ void Program::on_news(std::string_view data) {
     const std::size_t end = data.find('\0');
     if (end != data.npos && data.substr(0, end) == standby::ending_topic)
         shared_.on_ending(data.substr(end + 1));
-}
-
-void Program::on_leader_elected(FencingToken token, ElectionTrigger trigger) {
-    shared_.on_leader_elected(token, trigger);
 }
 
 }  // namespace quorate::group

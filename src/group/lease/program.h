@@ -22,11 +22,10 @@ class StatusPublisher;
 
 /// Invariant: the component is given a lease only while `activation_` is set, and Raft transfers
 /// leadership only while it is empty. So every ending is announced before the successor is elected.
-class Program final : public standby::Host {
+class Program final : public standby::Host, Services {
 public:
-    Program(Context& context, const GroupState& group, Leadership& leadership,
-            Properties& properties, Proposer& proposer, Messages& messages,
-            StatusPublisher& publisher);
+    Program(const Services& services, Leadership& leadership, Properties& properties,
+            Proposer& proposer, Messages& messages, StatusPublisher& publisher);
 
     /// Publishes the state `starting`. Returns false if the member has no room for that property.
     [[nodiscard]] static bool reserve_property(Properties& properties);
@@ -35,7 +34,7 @@ public:
     void on_readiness();
     /// Handles a published message, whose data begins with its topic and a zero byte.
     void on_news(std::string_view data);
-    void on_leader_elected(FencingToken token, ElectionTrigger trigger);
+    void on_leader_elected(ElectionTrigger trigger) { shared_.on_leader_elected(token(), trigger); }
     /// Announces the end of the activation, if there is one. Call it before the member resigns or
     /// begins to leave. `detail` appears in the history.
     void on_planned_stop(const char* detail);
@@ -67,8 +66,6 @@ private:
     std::pair<standby::ProgramState, std::string_view> state() const;
     void report_state();
 
-    Context& context_;
-    const GroupState& group_;
     Leadership& leadership_;
     Properties& properties_;
     Proposer& proposer_;

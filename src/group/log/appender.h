@@ -87,7 +87,7 @@ private:
 
     const ActionClocks& clocks_;
     PollManager& polls_;
-    RoundTrips round_trips_{context_, group_};
+    RoundTrips round_trips_{*this};
     AttendanceForecast attendance_{group_};
     PendingRemovals removals_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.

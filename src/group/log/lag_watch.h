@@ -10,16 +10,13 @@
 
 #include <optional>
 
-#include "group/core/context.h"
-#include "group/core/group_state.h"
 #include "group/log/syncs.h"
 
 namespace quorate::group {
 
-class LagWatch {
+class LagWatch : Services {
 public:
-    LagWatch(Context& context, const GroupState& group, Syncs& syncs)
-        : context_(context), group_(group), syncs_(syncs) {}
+    LagWatch(const Services& services, Syncs& syncs) : Services(services), syncs_(syncs) {}
 
     /// Begins a lag. Call it if the incarnation was read from the data directory.
     void begin() {
@@ -56,8 +53,6 @@ private:
     bool is_evicted() const;
     bool has_log_to_end() const;
 
-    Context& context_;
-    const GroupState& group_;
     Syncs& syncs_;
     Nanos leader_heard_at_ = context_.time.elapsed;  ///< Moment::elapsed, which counts a suspend
     std::optional<Lag> lag_;

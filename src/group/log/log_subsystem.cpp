@@ -148,7 +148,7 @@ void LogSubsystem::incarnation_began() {
         if (group_.leader()) sender_.send_to(group_.leader(), wire::Sync{round});
     });
     sync_handler_.emplace(services(), *syncs_);
-    lag_.emplace(context_, group_, *syncs_);
+    lag_.emplace(services(), *syncs_);
     driver_.emplace(context_, group_, proposer_, *sync_handler_, context_.store,
                     context_.last_write, steps_);
     proposer_.entered(*appender_, *forwarder_);

@@ -6,16 +6,13 @@
 #include <optional>
 
 #include "base/recycling.h"
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "wire/frame.h"
+#include "group/core/services.h"
 
 namespace quorate::group {
 
-class RoundTrips {
+class RoundTrips : Services {
 public:
-    RoundTrips(const Context& context, const GroupState& group)
-        : context_(context), group_(group) {}
+    explicit RoundTrips(const Services& services) : Services(services) {}
 
     /// Takes a sample if this member leads, and `frame` is a voter's AppendReply.
     void record(MemberId from, const wire::RaftFrame& frame);
@@ -42,8 +39,6 @@ private:
     Nanos to_quorum(bool counts_single_samples) const;
     Nanos limit_of(const Timing& timing) const;
 
-    const Context& context_;
-    const GroupState& group_;
     base::RecyclingMap<MemberId, Link> links_;
 };
 

@@ -11,7 +11,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                       io::LogStore::Stored stored)
     : context_(std::move(options), clock, mailbox),
       transport_(transport),
-      services_(context_, group_, peers_, sender_, transport, mailbox, hold_off_),
+      services_{context_, group_, peers_, sender_, transport, mailbox, hold_off_},
       voting_(services_, alarm, log_, machines_) {
     read_clock();
     last_turn_ = context_.time;

@@ -31,7 +31,7 @@ void MachineSubsystem::incarnation_began() {
         return !log_.proposer().propose(std::move(command));
     };
     checkpoints_.emplace(services(), propose);
-    reporter_.emplace(context_, group_, propose);
+    reporter_.emplace(services(), propose);
 }
 
 void MachineSubsystem::incarnation_ends(LifeEvent) {

@@ -20,10 +20,10 @@
 
 namespace quorate::group {
 
-class ReplicaReporter {
+class ReplicaReporter : Services {
 public:
-    ReplicaReporter(Context& context, const GroupState& group, CheckpointDriver::Propose propose)
-        : context_(context), group_(group), propose_(std::move(propose)) {}
+    ReplicaReporter(const Services& services, CheckpointDriver::Propose propose)
+        : Services(services), propose_(std::move(propose)) {}
 
     /// Proposes the notes, waivers and claims (see the top of this file) that the replicated state
     /// lacks. Call it in every loop iteration. Also call it before handling the component's
@@ -128,8 +128,6 @@ private:
     /// returns true.
     bool take_attempt(Nanos& due) const;
 
-    Context& context_;
-    const GroupState& group_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
     /// The next time to remove the notes of destroyed replicas from the replicated state

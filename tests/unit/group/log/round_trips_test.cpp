@@ -24,7 +24,7 @@ struct MeasuringLeader : AmongOthers {
     }
     bool refuses() const { return trips.find_refusal_of(Timing::rt()).has_value(); }
 
-    RoundTrips trips{context, known};
+    RoundTrips trips{services};
 };
 
 TEST(RoundTrips, ASlowMinorityIsNoReasonToRefuse) {
