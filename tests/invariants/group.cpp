@@ -163,10 +163,11 @@ void Syncs::check_invariants() const {
 }
 
 void Writes::check_invariants() const {
-    QUORATE_CHECK(raft_.writing_since() == never || under_way(),
+    QUORATE_CHECK(group_.raft->writing_since() == never || under_way(),
                   "Writes: Raft waits only for a write that is pending");
-    QUORATE_CHECK(waiting_.empty() || (store_ && waiting_.back().number <= number_),
-                  "Writes: messages wait only for a write that the store has received");
+    QUORATE_CHECK(
+        waiting_.empty() || (context_.store && waiting_.back().number <= context_.last_write),
+        "Writes: messages wait only for a write that the store has received");
 }
 
 void RaftDriver::check_invariants() const {

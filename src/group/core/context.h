@@ -52,10 +52,12 @@ struct Context {
     AuditLog audit{*this};
     base::Random random;
     /// The data directory of a durable member, and the numbers of its last write and of the last
-    /// completed one.
+    /// completed one. They continue across incarnations, so that the late completion of an old
+    /// write is not mistaken for that of a new one.
     io::LogStore* store = nullptr;
     std::uint64_t last_write = 0;
     std::uint64_t last_written = 0;
+    void write(io::LogStore::Write&& data) { store->write(++last_write, std::move(data)); }
 
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.

@@ -99,7 +99,7 @@ bool LogSubsystem::written(const io::Written& written) {
     context_.measurements.values().disk_syncs = written.syncs;
     context_.last_written = written.number;
     if (!disk_.take(written)) return false;
-    if (driver_) driver_->written(written);
+    if (driver_) driver_->writes().done(written.number);
     return true;
 }
 
@@ -149,8 +149,7 @@ void LogSubsystem::incarnation_began() {
     });
     sync_handler_.emplace(services(), *syncs_);
     lag_.emplace(services(), *syncs_);
-    driver_.emplace(context_, group_, proposer_, *sync_handler_, context_.store,
-                    context_.last_write, steps_);
+    driver_.emplace(services(), proposer_, *sync_handler_, steps_);
     proposer_.entered(*appender_, *forwarder_);
 }
 

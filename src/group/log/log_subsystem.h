@@ -38,7 +38,7 @@ public:
     bool check_level(RequestId request, std::uint16_t level);
 
     // ---- offers that require an incarnation ----
-    const RaftDriver& driver() const { return *driver_; }
+    RaftDriver& driver() { return *driver_; }
     Syncs& syncs() { return *syncs_; }
     LagWatch& lag() { return *lag_; }
     /// Returns a function that calls Appender::append(), for the leader's own commands.
@@ -47,8 +47,6 @@ public:
     }
     /// Appends or forwards a client's command. Returns false if there is no capacity for it now.
     bool submit_for_client(std::uint64_t request, consensus::Command& command);
-    void note_act(Nanos moment, PollId performed = {}) { driver_->note_act(moment, performed); }
-    void shorten_catch_up(MemberId member) { driver_->shorten_catch_up(member); }
     /// Return the protocol level at the end of a leader's log, and whether its commits have
     /// stalled. On a follower, they return 0 and false.
     std::uint16_t log_level() { return group_.leads() ? appender_->log_level() : std::uint16_t{0}; }
@@ -84,8 +82,6 @@ public:
     // ---- steps ----
     /// Returns the options for a replica that grants no vote and no lease before `withhold_until`.
     raft::Options raft_options(Nanos withhold_until);
-    /// Persists the initial state of an incarnation that was founded or joined.
-    void persist_entry() { driver_->begin(); }
     void end_recovery(bool has_rebooted, ReplayedLog again);
     void begin_turn() {
         if (driver_) driver_->begin_turn();

@@ -65,21 +65,6 @@ constexpr Nanos repeats_events_for = std::chrono::milliseconds(500);
 
 }  // namespace
 
-RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
-                       SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write,
-                       Steps steps)
-    : context_(context),
-      group_(group),
-      proposer_(proposer),
-      sync_handler_(sync_handler),
-      steps_(std::move(steps)),
-      writes_(*group.raft, store, last_write, steps_.send),
-      may_apply_(cost_outside_runs * context.options.applied_a_turn),
-      may_send_(context.options.sent_a_turn),
-      applied_index_(group.raft->handed_out()),
-      compacted_index_(group.raft->log().snapshot()->index),
-      last_event_index_(applied_index_) {}
-
 void RaftDriver::process_output() {
     // Compacted entries are freed gradually, so that malloc reuses their memory instead of
     // returning it to the system, which would cause page faults later. Normally carry_out() frees
@@ -122,7 +107,7 @@ void RaftDriver::carry_out(raft::Output& output) {
     for (const raft::Outgoing& outgoing : output.send_now) {
         may_send_ -= std::min(may_send_, log_bytes_in(outgoing.message));
     }
-    writes_.add(context_.time, output);
+    writes_.add(output);
     sync_handler_.answer(output);
     if (output.snapshot) {
         applied_index_ = compacted_index_ = last_event_index_ = output.snapshot->index;
@@ -299,22 +284,23 @@ void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
 
 // ---- disk writes ----
 
-void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation,
-                   std::uint16_t level) {
-    if (store_ == nullptr) return;
-    store_->write(++number_, {.self = self,
-                              .hard_state = raft::HardState{},
-                              .received = raft_.log().snapshot(),
-                              .incarnation = incarnation,
-                              .level = level});
-    raft_.begins_unsaved(now);
-    waiting_.push_back({number_, raft_.log().last_index(), 0, {}});
+void Writes::begin() {
+    if (context_.store == nullptr) return;
+    Raft& raft = *group_.raft;
+    context_.write({.self = context_.self,
+                    .hard_state = raft::HardState{},
+                    .received = raft.log().snapshot(),
+                    .incarnation = group_.incarnation(),
+                    .level = group_.machine->level()});
+    raft.begins_unsaved(context_.time);
+    waiting_.push_back({context_.last_write, raft.log().last_index(), 0, {}});
 }
 
-void Writes::add(base::Moment now, raft::Output& output) {
+void Writes::add(raft::Output& output) {
+    Raft& raft = *group_.raft;
     const bool persists = output.persists();
-    if (store_ == nullptr || (!persists && waiting_.empty())) {
-        if (persists) raft_.persisted(now, output.last_persisting);
+    if (context_.store == nullptr || (!persists && waiting_.empty())) {
+        if (persists) raft.persisted(context_.time, output.last_persisting);
         return send_(output.send_after_persist);
     }
     if (!persists && output.send_after_persist.empty()) {
@@ -323,36 +309,36 @@ void Writes::add(base::Moment now, raft::Output& output) {
     }
     if (persists) {
         const raft::Index applied_index =
-            output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
+            output.committed.empty() ? raft.handed_out() : output.committed.front().index - 1;
         stored_applied_ = std::max(stored_applied_, applied_index);
         const std::uint16_t level = level_of(output);
-        store_->write(++number_, {.hard_state = output.hard_state,
-                                  .received = output.snapshot,
-                                  .truncate_from = output.truncate_from,
-                                  .entries = std::move(output.entries),
-                                  .applied = applied_index,
-                                  .level = level});
+        context_.write({.hard_state = output.hard_state,
+                        .received = output.snapshot,
+                        .truncate_from = output.truncate_from,
+                        .entries = std::move(output.entries),
+                        .applied = applied_index,
+                        .level = level});
     }
-    waiting_.push_back({number_, output.last_persisting, raft_.term(),
+    waiting_.push_back({context_.last_write, output.last_persisting, raft.term(),
                         std::exchange(output.send_after_persist, {})});
 }
 
 void Writes::persist_applied(raft::Index applied) {
     stored_applied_ = std::max(stored_applied_, applied);
-    if (store_ != nullptr) store_->write(++number_, {.applied = applied});
+    if (context_.store != nullptr) context_.write({.applied = applied});
 }
 
-void Writes::note_act(base::Nanos moment, raft::Index applied, PollId performed) {
-    if (store_ != nullptr)
-        store_->write(++number_, {.applied = applied, .acted = moment, .performed = performed});
+void Writes::note_act(Nanos moment, PollId performed) {
+    if (context_.store == nullptr) return;
+    context_.write({.applied = group_.machine->applied(), .acted = moment, .performed = performed});
 }
 
-void Writes::done(base::Moment now, const io::Written& written) {
-    while (!waiting_.empty() && waiting_.front().number <= written.number) {
+void Writes::done(std::uint64_t number) {
+    while (!waiting_.empty() && waiting_.front().number <= number) {
         const Waiting done = std::move(waiting_.front());
         waiting_.pop_front();
         for (std::size_t i = 0; i < done.outputs; ++i)
-            raft_.persisted(now, done.last_persisting, done.term);
+            group_.raft->persisted(context_.time, done.last_persisting, done.term);
         send_(done.after);
     }
 }

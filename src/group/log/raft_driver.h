@@ -1,10 +1,10 @@
 // Drives this member's Raft replica: persists and sends Raft's output, applies committed entries,
 // and compacts the log.
 //
-//   replica.begin_turn();
-//   replica.process_output();    // until Raft is idle or the budget is spent
-//   if (!disk.take(written)) …   // a write failed, so this member must stop
-//   replica.written(written);    // a write completed: send the messages that waited for it
+//   driver.begin_turn();
+//   driver.process_output();         // until Raft is idle or the budget is spent
+//   if (!disk.take(written)) …       // a write failed, so this member must stop
+//   driver.writes().done(number);    // a write completed: send the messages that waited for it
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/context.h"
 #include "group/log/proposer.h"
 #include "group/log/syncs.h"
 #include "io/log_store.h"
@@ -29,32 +28,26 @@ namespace quorate::group {
 /// writes nothing, so nothing waits. Raft::give_out_messages() decides which messages must wait. If
 /// the disk is slow, Raft also sends early replies that acknowledge only the entries already on
 /// disk. Lives as long as an incarnation.
-class Writes {
+class Writes : Services {
 public:
     using Send = std::function<void(const std::vector<raft::Outgoing>&)>;
 
-    /// `store` is null for a volatile member. The write counter `number` continues across
-    /// incarnations, so that the late completion of an old write is not mistaken for that of a new
-    /// one.
-    Writes(raft::Raft& raft, io::LogStore* store, std::uint64_t& number, Send send)
-        : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
+    Writes(const Services& services, Send send) : Services(services), send_(std::move(send)) {}
 
     /// Writes this member's id and the initial snapshot. Call it first after founding or joining an
     /// incarnation, but not after recovering one from disk.
-    /// `level` is the snapshot's protocol level.
-    void begin(base::Moment now, MemberId self, IncarnationId incarnation,
-               std::uint16_t level = consensus::founding_level);
-
-    void add(base::Moment now, raft::Output& output);
+    void begin();
+    void add(raft::Output& output);
     /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
     void persist_applied(raft::Index applied);
-    /// Persists the applied index and the time `moment` of a timed action, so that actions
-    /// scheduled up to that time do not run after a restart.
-    void note_act(base::Nanos moment, raft::Index applied, PollId performed);
-    void done(base::Moment now, const io::Written& written);
+    /// Persists the applied index, and `moment` as a high-water mark: timed actions scheduled at or
+    /// before it must not run after a restart.
+    void note_act(Nanos moment, PollId performed = {});
+    /// Sends the messages that have waited for the writes up to `number`.
+    void done(std::uint64_t number);
     /// Passes `state`, the snapshot that replaces the compacted entries, to the store.
     void compact(std::shared_ptr<const raft::Snapshot> state) {
-        if (store_ != nullptr) store_->compact(std::move(state));
+        if (context_.store != nullptr) context_.store->compact(std::move(state));
     }
     /// Returns the highest applied index that has been passed to the store.
     raft::Index stored_applied() const { return stored_applied_; }
@@ -73,9 +66,6 @@ private:
         /// no record of its own, and increments this count in the newest record instead.
         std::size_t outputs = 1;
     };
-    raft::Raft& raft_;
-    io::LogStore* store_;
-    std::uint64_t& number_;
     Send send_;
     std::deque<Waiting> waiting_;
     raft::Index stored_applied_ = 0;
@@ -109,7 +99,7 @@ private:
 };
 
 /// Processes the output of the Raft core. Lives as long as an incarnation.
-class RaftDriver {
+class RaftDriver : Services {
 public:
     struct Steps {
         std::function<void()> before_output;  ///< Called before Raft builds its outgoing messages.
@@ -126,16 +116,13 @@ public:
         /// Returns true while the committed entries must wait. May be empty.
         std::function<bool()> delays_apply = {};
     };
-    /// `store` and `last_write` are passed to the constructor of Writes.
-    RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
-               SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write,
-               Steps steps);
+    RaftDriver(const Services& services, Proposer& proposer, SyncHandler& sync_handler, Steps steps)
+        : Services(services),
+          proposer_(proposer),
+          sync_handler_(sync_handler),
+          steps_(std::move(steps)) {}
 
-    /// Persists the initial state. Call it first after founding or joining an incarnation, but not
-    /// after recovering one from disk.
-    void begin() {
-        writes_.begin(context_.time, context_.self, group_.incarnation(), group_.machine->level());
-    }
+    Writes& writes() { return writes_; }
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {
@@ -153,14 +140,8 @@ public:
     /// Makes the leader send `member` a new snapshot, if that is much smaller than the entries that
     /// the member lacks. Call it when the member requests to join.
     void shorten_catch_up(MemberId member);
-    void written(const io::Written& written) { writes_.done(context_.time, written); }
     /// Persists the applied index. Call it before the member stops.
     void persist_applied() { writes_.persist_applied(applied_index_); }
-    /// Persists `moment` as a high-water mark: timed actions scheduled at or before it must not run
-    /// after a restart. Has no effect on a volatile member.
-    void note_act(Nanos moment, PollId performed = {}) {
-        writes_.note_act(moment, group_.machine->applied(), performed);
-    }
 
     raft::Index applied_index() const { return applied_index_; }
     /// Returns the term of the last entry that this RaftDriver applied, or 0 if it has applied
@@ -188,27 +169,25 @@ private:
     /// stop earlier, to keep the call short.
     void free_compacted(std::size_t count, std::size_t bytes);
 
-    Context& context_;
-    const GroupState& group_;
     Proposer& proposer_;
     SyncHandler& sync_handler_;
     const Steps steps_;
-    Writes writes_;
+    Writes writes_{*this, steps_.send};
     consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
     bool was_in_run_ = false;    ///< Whether the last entry was applied in an OrderedRun.
     bool is_delayed_ = false;    ///< The last result of Steps::delays_apply.
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
     /// The bytes of entries that this loop iteration may still apply. An entry that is applied
     /// alone counts `cost_outside_runs` times its size.
-    std::size_t may_apply_ = 0;
+    std::size_t may_apply_ = cost_outside_runs * context_.options.applied_a_turn;
     /// The bytes of entries and snapshots that this loop iteration may still send.
-    std::size_t may_send_ = 0;
+    std::size_t may_send_ = context_.options.sent_a_turn;
     Nanos applied_at_ = base::long_ago;
-    raft::Index applied_index_ = 0;
+    raft::Index applied_index_ = group_.raft->handed_out();
     /// The index of the last compaction. shorten_catch_up() may have made a newer snapshot.
-    raft::Index compacted_index_ = 0;
+    raft::Index compacted_index_ = group_.raft->log().snapshot()->index;
     /// No applied entry after this index has an event that a snapshot would skip.
-    raft::Index last_event_index_ = 0;
+    raft::Index last_event_index_ = applied_index_;
     /// An applied entry whose events a restart may repeat. Every log write stores the applied
     /// index, so only an idle member needs a write of its own at `store_at`.
     struct {

@@ -55,7 +55,7 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
     // Queue the age before the snapshot. Without a stored age, a restart would estimate it from the
     // wall clock.
     membership_.store_age();
-    log_.persist_entry();
+    log_.driver().writes().begin();
 }
 
 void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,

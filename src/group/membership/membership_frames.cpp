@@ -278,7 +278,7 @@ void MembershipSubsystem::handle(const wire::Header& from, const wire::JoinReque
     discovery_.introduce(from, request.self);
     if (context_.life.is_leaving()) return;
     if (group_.raft) {
-        if (group_.leads()) log_.shorten_catch_up(from.sender);
+        if (group_.leads()) log_.driver().shorten_catch_up(from.sender);
         return admission_->asked(from, request);
     }
     wire::JoinReply outside;

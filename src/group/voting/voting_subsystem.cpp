@@ -71,7 +71,7 @@ void VotingSubsystem::handle(const io::CallOffAction& command, const Intake& int
 
 void VotingSubsystem::handle(const io::ActionWoke& command) {
     if (group_.raft && command.found == io::ActionWoke::Found::in_time)
-        log_.note_act(command.actual, command.poll);
+        log_.driver().writes().note_act(command.actual, command.poll);
     armed_actions_.woke(command);
 }
 
@@ -148,7 +148,7 @@ void VotingSubsystem::handle(const consensus::Repeated& effect) {
 /// Persists `action` as missed if it was scheduled on the monotonic clock before the host rebooted,
 /// so that it does not run after a later restart either.
 void VotingSubsystem::persist_if_missed(const consensus::Action& action) {
-    if (armed_actions_.is_by_former_clock(action)) log_.note_act(action.terms.at);
+    if (armed_actions_.is_by_former_clock(action)) log_.driver().writes().note_act(action.terms.at);
 }
 
 // ---- this member's votes ----

@@ -16,7 +16,7 @@ struct Replicating : AmongOthers {
         enter(1, learners);
         watch.entered();
         replica.emplace(
-            context, known, proposer, sync_handler, nullptr, last_write,
+            services, proposer, sync_handler,
             RaftDriver::Steps{
                 .before_output = [] {},
                 .before_sending = [this] { steps.emplace_back("before"); },
@@ -49,7 +49,6 @@ struct Replicating : AmongOthers {
                                         raft::EntryKind::application));
     }
 
-    std::uint64_t last_write = 0;
     std::uint64_t said = 0;
     std::vector<std::string> steps;
     std::vector<std::string> heard;

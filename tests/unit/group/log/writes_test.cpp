@@ -22,22 +22,23 @@ struct SlowStore final : io::LogStore {
 struct Writing : AmongOthers {
     Writing(std::uint32_t voters, io::LogStore* store) : AmongOthers(3) {
         enter(voters);
-        writes.emplace(*known.raft, store, number,
+        context.store = store;
+        writes.emplace(services,
                        [this](const std::vector<raft::Outgoing>& sent) { answers += sent.size(); });
-        writes->begin(context.time, member(1), {});
+        writes->begin();
     }
     /// Passes Raft's output to `writes` until Raft is idle.
     void step() {
         while (true) {
             raft::Output output = known.raft->take_output(context.time, {});
             const bool idle = output.idle();
-            if (!idle || writes->under_way()) writes->add(context.time, output);
+            if (!idle || writes->under_way()) writes->add(output);
             writes->check_invariants();
             if (idle) return;
         }
     }
     void written(std::uint64_t up_to) {
-        writes->done(context.time, {up_to, {}});
+        writes->done(up_to);
         step();
     }
     void hear_entry(raft::Index index) {
@@ -54,7 +55,6 @@ struct Writing : AmongOthers {
         step();
     }
 
-    std::uint64_t number = 0;
     std::size_t answers = 0;
     std::optional<Writes> writes;
 };
