@@ -43,8 +43,7 @@ void LogSubsystem::handle(const wire::Header&, const wire::ProposalReply& frame)
 }
 
 void LogSubsystem::handle(const wire::Header& from, const wire::Sync& frame) {
-    const bool answers = group_.leads() && group_.has(from.sender);
-    if (answers) sync_handler_->asked(from.sender, frame.round);
+    if (group_.leads() && group_.has(from.sender)) syncs_->asked(from.sender, frame.round);
 }
 
 void LogSubsystem::handle(const wire::Header& from, const wire::SyncReply& frame) {
@@ -143,13 +142,9 @@ void LogSubsystem::incarnation_began() {
     forwarder_.emplace(group_, sender_, [this](std::uint64_t request) {
         if (!sessions_.refused(request)) proposer_.stuck(request);
     });
-    syncs_.emplace(context_, [this](std::uint64_t round) {
-        if (group_.leads()) return sync_handler_->asked(context_.self, round);
-        if (group_.leader()) sender_.send_to(group_.leader(), wire::Sync{round});
-    });
-    sync_handler_.emplace(services(), *syncs_);
+    syncs_.emplace(services());
     lag_.emplace(services(), *syncs_);
-    driver_.emplace(services(), proposer_, *sync_handler_, steps_);
+    driver_.emplace(services(), proposer_, *syncs_, steps_);
     proposer_.entered(*appender_, *forwarder_);
 }
 
@@ -182,7 +177,6 @@ void LogSubsystem::incarnation_ends(LifeEvent) {
     proposer_.left();
     driver_.reset();
     lag_.reset();
-    sync_handler_.reset();
     syncs_.reset();
     forwarder_.reset();
     appender_.reset();

@@ -129,7 +129,6 @@ private:
     std::optional<Appender> appender_;
     std::optional<Forwarder> forwarder_;
     std::optional<Syncs> syncs_;
-    std::optional<SyncHandler> sync_handler_;
     std::optional<LagWatch> lag_;
     std::optional<RaftDriver> driver_;
     RollbackDetector lost_entries_;

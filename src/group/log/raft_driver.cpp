@@ -108,7 +108,7 @@ void RaftDriver::carry_out(raft::Output& output) {
         may_send_ -= std::min(may_send_, log_bytes_in(outgoing.message));
     }
     writes_.add(output);
-    sync_handler_.answer(output);
+    syncs_.answer(output);
     if (output.snapshot) {
         applied_index_ = compacted_index_ = last_event_index_ = output.snapshot->index;
         steps_.take_state(*output.snapshot);

@@ -116,11 +116,8 @@ public:
         /// Returns true while the committed entries must wait. May be empty.
         std::function<bool()> delays_apply = {};
     };
-    RaftDriver(const Services& services, Proposer& proposer, SyncHandler& sync_handler, Steps steps)
-        : Services(services),
-          proposer_(proposer),
-          sync_handler_(sync_handler),
-          steps_(std::move(steps)) {}
+    RaftDriver(const Services& services, Proposer& proposer, Syncs& syncs, Steps steps)
+        : Services(services), proposer_(proposer), syncs_(syncs), steps_(std::move(steps)) {}
 
     Writes& writes() { return writes_; }
     void note_reboot() { first_term_ = ~raft::Term{0}; }
@@ -170,7 +167,7 @@ private:
     void free_compacted(std::size_t count, std::size_t bytes);
 
     Proposer& proposer_;
-    SyncHandler& sync_handler_;
+    Syncs& syncs_;
     const Steps steps_;
     Writes writes_{*this, steps_.send};
     consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.

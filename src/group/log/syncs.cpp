@@ -67,7 +67,8 @@ void Syncs::query() {
     }
     // Schedule a repeat of the query, in case it or its reply is lost, or the leader fails.
     ask_again_at_ = now + 2 * context_.timing().heartbeat;
-    ask_leader_(round_);
+    if (group_.leads()) return asked(context_.self, round_);
+    if (group_.leader()) sender_.send_to(group_.leader(), wire::Sync{round_});
 }
 
 /// The leader's reply to query number `round` covers every request that arrived before that query
@@ -82,31 +83,31 @@ void Syncs::answered(std::uint64_t round, std::uint64_t index) {
 }
 
 bool Syncs::applied(std::uint64_t index) {
-    return 0 < std::erase_if(waiting_, [&](const Waiting& each) {
-               const bool done = each.index != 0 && each.index <= index;
-               if (done && each.round > stale_round_) synced_ = true;
-               if (done && each.request != 0)
-                   context_.requests.complete(RequestDone{each.request, {}, index, {}});
-               if (done && each.on_synced) each.on_synced();
-               return done;
-           });
+    const auto complete = [&](const Waiting& each) {
+        if (each.index == 0 || each.index > index) return false;
+        if (each.round > stale_round_) synced_ = true;
+        if (each.request != 0) context_.requests.complete(RequestDone{each.request, {}, index, {}});
+        if (each.on_synced) each.on_synced();
+        return true;
+    };
+    return std::erase_if(waiting_, complete) > 0;
 }
 
 // ---- the leader's side ----
 
-void SyncHandler::asked(MemberId member, std::uint64_t round) {
+void Syncs::asked(MemberId member, std::uint64_t round) {
     const std::uint64_t read = ++last_read_;
     if (group_.raft->read(context_.time, read).ok()) reads_[read] = {member, round};
 }
 
-void SyncHandler::answer(const raft::Output& output) {
+void Syncs::answer(const raft::Output& output) {
     for (const std::uint64_t read : output.reads_lost) reads_.erase(read);
     for (const raft::ReadReady& ready : output.reads_ready) {
-        const auto asked = reads_.extract(ready.read);
-        if (asked.empty()) continue;
-        const auto& [member, round] = asked.mapped();
+        const auto read = reads_.extract(ready.read);
+        if (read.empty()) continue;
+        const auto& [member, round] = read.mapped();
         if (member == context_.self) {
-            own_.answered(round, ready.index);
+            answered(round, ready.index);
         } else {
             sender_.send_to(member, wire::SyncReply{round, ready.index});
         }

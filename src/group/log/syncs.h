@@ -4,7 +4,7 @@
 //
 //   syncs.ask(request);             // queues the component's request
 //   syncs.on_turn();                // sends one query for all new requests
-//   handler.asked(member, round);   // the leader handles the query
+//   syncs.asked(member, round);     // the leader handles the query
 //   syncs.answered(round, index);   // the leader replied with its commit index
 //   syncs.applied(index);           // completes the requests that waited for `index`
 #pragma once
@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,14 +19,10 @@
 
 namespace quorate::group {
 
-/// This member's pending sync requests. Lives as long as an incarnation.
-class Syncs {
+/// Lives as long as an incarnation.
+class Syncs : Services {
 public:
-    /// Queries the current leader for its commit index. The reply echoes `round`.
-    using AskLeader = std::function<void(std::uint64_t round)>;
-
-    Syncs(Context& context, AskLeader ask_leader)
-        : context_(context), ask_leader_(std::move(ask_leader)) {}
+    explicit Syncs(const Services& services) : Services(services) {}
 
     /// Queues a sync request. The request times out at `deadline`, or after request_timeout if that
     /// is earlier.
@@ -60,6 +55,13 @@ public:
     /// Completes the syncs that wait for `index` at most. Returns whether there was one.
     bool applied(std::uint64_t index);
 
+    // ---- the leader confirms its leadership with a quorum, then replies with its commit index
+    // ----
+    /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
+    void asked(MemberId member, std::uint64_t round);
+    /// Replies to the queries whose reads are ready in `output`, and drops those that failed.
+    void answer(const raft::Output& output);
+
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
@@ -76,8 +78,6 @@ private:
     void add(Waiting sync);
     void query();
 
-    Context& context_;
-    const AskLeader ask_leader_;
     std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
     /// The number of the last query sent to the leader. Its high bits are this member's run, so
     /// that a late reply to a query from before a restart cannot complete a new sync.
@@ -89,22 +89,6 @@ private:
     std::uint64_t synced_ticket_ = 0;
     Nanos backup_deadline_{};        ///< In the future while a sync for a backup is queued.
     std::uint64_t stale_round_ = 0;  ///< The last query that was sent before invalidate().
-};
-
-/// The leader's side of sync(). The leader confirms its leadership with a quorum, then replies with
-/// its commit index. Every member has an instance, because it may become the leader. Lives as long
-/// as an incarnation.
-class SyncHandler : Services {
-public:
-    SyncHandler(const Services& services, Syncs& own) : Services(services), own_(own) {}
-
-    /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
-    void asked(MemberId member, std::uint64_t round);
-    /// Replies to the queries whose reads are ready in `output`, and drops those that failed.
-    void answer(const raft::Output& output);
-
-private:
-    Syncs& own_;  ///< Receives the replies to the leader's own queries.
     /// For each pending Raft read id, the member that sent the query and the query's number.
     std::map<std::uint64_t, std::pair<MemberId, std::uint64_t>> reads_;
     std::uint64_t last_read_ = 0;

@@ -4,7 +4,7 @@
 
 #include "group/log/syncs.h"
 #include "group/machines/machine_replica.h"
-#include "tests/unit/group/one_member.h"
+#include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
 namespace {
@@ -57,8 +57,8 @@ TEST_F(ReplicaResets, ReportsStateLossEvenWhileStillCatchingUpAfterAnEarlierRese
 }
 
 TEST(ReplicaSync, DoesNotDelayTheTimeoutOfAnOlderRequest) {
-    OneMember member(3);
-    Syncs syncs(member.context, [](std::uint64_t) {});
+    AmongOthers member(3);
+    Syncs syncs(member.services);
     syncs.ask_for_replicas();
     syncs.ask(7, member.context.now() + std::chrono::seconds(1));
     member.pass(std::chrono::seconds(1));

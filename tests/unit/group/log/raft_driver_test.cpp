@@ -16,7 +16,7 @@ struct Replicating : AmongOthers {
         enter(1, learners);
         watch.entered();
         replica.emplace(
-            services, proposer, sync_handler,
+            services, proposer, syncs,
             RaftDriver::Steps{
                 .before_output = [] {},
                 .before_sending = [this] { steps.emplace_back("before"); },
@@ -55,8 +55,7 @@ struct Replicating : AmongOthers {
     std::size_t entries_sent = 0;
     std::size_t states_sent = 0;
     Proposer proposer{context, known, watch};
-    Syncs syncs{context, [](std::uint64_t) {}};
-    SyncHandler sync_handler{services, syncs};
+    Syncs syncs{services};
     std::optional<RaftDriver> replica;
 };
 

@@ -18,16 +18,15 @@ struct Leading : AmongOthers {
     }
     void confirm() {
         for (raft::Output output; !(output = known.raft->take_output(context.time, {})).idle();) {
-            keeper.answer(output);
+            syncs.answer(output);
         }
     }
-    Syncs own{context, [this](std::uint64_t round) { keeper.asked(context.self, round); }};
-    SyncHandler keeper{services, own};
+    Syncs syncs{services};
 };
 
 TEST(SyncHandler, RepliesWithTheRequestersRoundAndTheCommitIndex) {
     Leading here;
-    here.keeper.asked(member(2), 17);
+    here.syncs.asked(member(2), 17);
     EXPECT_TRUE(here.sent<wire::SyncReply>().empty());
     here.confirm();
     const auto answers = here.sent<wire::SyncReply>();
@@ -39,10 +38,10 @@ TEST(SyncHandler, RepliesWithTheRequestersRoundAndTheCommitIndex) {
 
 TEST(SyncHandler, CompletesTheLeadersOwnSyncWithoutSendingAReply) {
     Leading here;
-    here.own.ask(5);
-    here.own.on_turn();
+    here.syncs.ask(5);
+    here.syncs.on_turn();
     here.confirm();
-    here.own.applied(here.known.raft->commit_index());
+    here.syncs.applied(here.known.raft->commit_index());
     EXPECT_EQ(here.told<RequestDone>().size(), 1u);
     EXPECT_TRUE(here.sent<wire::SyncReply>().empty());
 }

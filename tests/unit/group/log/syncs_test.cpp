@@ -3,18 +3,24 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/unit/group/one_member.h"
+#include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
 namespace {
 
 using namespace std::chrono_literals;
 
-struct Syncing : OneMember {
-    Syncing() : OneMember(3) {}
+/// Member 1, which follows member 2.
+struct Syncing : AmongOthers {
+    Syncing() : AmongOthers(3) {
+        enter(3);
+        raft::Append append;
+        append.term = known.term() + 1;
+        known.raft->receive(context.time, consensus::member(2), append);
+        pump();
+    }
 
-    std::vector<std::uint64_t> asked;  ///< the round number of each query
-    Syncs syncs{context, [this](std::uint64_t round) { asked.push_back(round); }};
+    Syncs syncs{services};
 };
 
 std::vector<RequestId> requests_of(const std::vector<RequestDone>& answers) {
@@ -28,7 +34,7 @@ TEST(Syncs, ShareOneQueryAndCompleteWhenItsIndexIsApplied) {
     here.syncs.ask(1);
     here.syncs.ask(2);
     here.syncs.on_turn();
-    EXPECT_EQ(here.asked, std::vector<std::uint64_t>{1});
+    EXPECT_EQ(here.sent<wire::Sync>().size(), 1u);
     here.syncs.answered(1, 40);
     here.syncs.applied(39);
     EXPECT_TRUE(here.told<RequestDone>().empty());
@@ -71,17 +77,17 @@ TEST(Syncs, IgnoresAReplyToAQueryFromBeforeARestart) {
     Syncing here;
     const auto start_and_ask = [&](std::uint64_t run) {
         here.context.run = run;
-        Syncs syncs(here.context, [&](std::uint64_t round) { here.asked.push_back(round); });
+        Syncs syncs(here.services);
         syncs.ask(1);
         syncs.on_turn();
         return syncs;
     };
-    start_and_ask(1);
+    const std::uint64_t former_round = start_and_ask(1).round();
     Syncs restarted = start_and_ask(2);
-    restarted.answered(here.asked[0], 16);
+    restarted.answered(former_round, 16);
     restarted.applied(16);
     EXPECT_TRUE(here.told<RequestDone>().empty());
-    restarted.answered(here.asked[1], 19);
+    restarted.answered(restarted.round(), 19);
     restarted.applied(19);
     EXPECT_EQ(here.told<RequestDone>().size(), 1u);
 }
@@ -92,9 +98,10 @@ TEST(Syncs, RepeatAnUnansweredQuery) {
     here.syncs.on_turn();
     here.pass(here.run(here.syncs, Timer::syncs) - here.context.now());
     here.syncs.on_turn();
-    ASSERT_EQ(here.asked.size(), 2u);
-    here.syncs.answered(here.asked[1], 7);
-    here.syncs.answered(here.asked[0], 9);  // a late reply to the first query is ignored
+    const auto asked = here.sent<wire::Sync>();
+    ASSERT_EQ(asked.size(), 2u);
+    here.syncs.answered(asked[1].body.round, 7);
+    here.syncs.answered(asked[0].body.round, 9);  // a late reply to the first query is ignored
     here.syncs.applied(7);
     EXPECT_EQ(here.told<RequestDone>().size(), 1u);
 }
