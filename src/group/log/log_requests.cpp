@@ -8,24 +8,6 @@ namespace quorate::group {
 
 // ---- requests ----
 
-bool LogSubsystem::doubts_leader_level(std::uint16_t level) const {
-    return level != 0 && group_.leader() && !group_.leads() &&
-           std::max(group_.machine->level(), peers_.level_of(group_.leader())) < level;
-}
-
-std::optional<Error> LogSubsystem::find_level_problem(std::uint16_t level) const {
-    if (!doubts_leader_level(level) || proposer_.check_can_commit()) return std::nullopt;
-    const MemberId leader = group_.leader();
-    const MemberRecord* record = group_.find(leader);
-    return member_lacks_level(record != nullptr ? record->name : leader.hex(), level);
-}
-
-bool LogSubsystem::check_level(RequestId request, std::uint16_t level) {
-    const std::optional<Error> problem = find_level_problem(level);
-    if (problem) context_.failed(request, *problem);
-    return !problem;
-}
-
 void LogSubsystem::handle(io::SendOrdered& command, const Intake& intake) {
     if (context_.options.member.role == Role::witness) {
         context_.failed(
@@ -35,24 +17,12 @@ void LogSubsystem::handle(io::SendOrdered& command, const Intake& intake) {
                 : "a witness cannot send ordered messages: it stores no application data");
         return;
     }
-    if (command.is_numbered && !check_level(command.request, consensus::level_of_exactly_once))
-        return;
     if (command.for_machine) {
         const auto addressed = consensus::AddressedCommand::read(
             intake.staged != nullptr ? intake.staged->data().view() : command.data.view());
         if (addressed) machines_.before_command(command.request, *addressed);
     }
     proposer_.send_ordered(command, intake.deadline, intake.staged);
-}
-
-void LogSubsystem::handle(const io::RetryOrdered& command, const Intake& intake) {
-    proposer_.retry(command, intake.staged, [this](std::uint16_t level) {
-        std::optional<Error> problem = find_level_problem(level);
-        // The first attempt may still take effect, and `refused` would be a final outcome.
-        if (problem) problem->code = ErrorCode::no_leader;
-        if (problem && peers_.level_of(group_.leader()) == 0) verify(group_.leader());
-        return problem;
-    });
 }
 
 void LogSubsystem::handle(io::SendTransaction& command, const Intake& intake) {

@@ -32,10 +32,6 @@ public:
     // ---- offers ----
     Proposer& proposer() { return proposer_; }
     const DiskWatch& disk() const { return disk_; }
-    /// Returns whether another member leads, and is not known to support the protocol `level`.
-    bool doubts_leader_level(std::uint16_t level) const;
-    /// Fails `request` and returns false if the leader could not even refuse a command of `level`.
-    bool check_level(RequestId request, std::uint16_t level);
 
     // ---- offers that require an incarnation ----
     RaftDriver& driver() { return *driver_; }
@@ -56,7 +52,9 @@ public:
 
     // ---- inputs ----
     void handle(io::SendOrdered& command, const Intake& intake);
-    void handle(const io::RetryOrdered& command, const Intake& intake);
+    void handle(const io::RetryOrdered& command, const Intake& intake) {
+        proposer_.retry(command, intake.staged);
+    }
     void handle(io::SendTransaction& command, const Intake& intake);
     void handle(const io::Sync& command, const Intake& intake);
     void handle(const wire::Header& from, const wire::Proposals& frame);
@@ -112,7 +110,6 @@ public:
 
 private:
     void run() override;
-    std::optional<Error> find_level_problem(std::uint16_t level) const;
     void note_leaderless(const wire::Header& from);
     bool delivers_messages() const;
     void take_run(consensus::OrderedRun& run);
@@ -124,7 +121,7 @@ private:
     SessionSubsystem& sessions_;
     RaftDriver::Steps steps_;
     DiskWatch disk_{context_};
-    Proposer proposer_{context_, group_, watch_};
+    Proposer proposer_{*this, watch_};
     // These describe one incarnation.
     std::optional<Appender> appender_;
     std::optional<Forwarder> forwarder_;

@@ -57,20 +57,28 @@ std::optional<Error> Proposer::check_can_commit() const {
     return std::nullopt;
 }
 
+bool Proposer::doubts_leader_level(std::uint16_t level) const {
+    return level != 0 && group_.leader() && !group_.leads() && group_.machine->level() < level &&
+           peers_.level_of(group_.leader()) < level;
+}
+
+/// Returns the error for a command that the leader could not even decode and refuse.
+Error Proposer::refuse_for_level(std::uint16_t level, bool is_retry) const {
+    const MemberId leader = group_.leader();
+    const MemberRecord* record = group_.find(leader);
+    Error error = member_lacks_level(record != nullptr ? record->name : leader.hex(), level);
+    // The first attempt may still take effect, and `refused` would be a final outcome.
+    if (is_retry) error.code = ErrorCode::no_leader;
+    if (is_retry && peers_.level_of(leader) == 0) verify(leader);
+    return error;
+}
+
 void Proposer::ask(RequestId request, consensus::Command command, base::Nanos deadline) {
-    if (const auto error = propose({request, request, false, deadline}, std::move(command))) {
-        context_.failed(request, *error);
-    }
-}
-
-void Proposer::open_proposal(consensus::OpenPoll poll, base::Nanos deadline) {
-    const RequestId serial = poll.request;
-    poll.proposal->settled_below = settled_below(serial);
-    ask(serial, std::move(poll), deadline);
-}
-
-std::optional<Error> Proposer::propose(consensus::Command command) {
-    return propose(Origin{}, std::move(command));
+    if (consensus::is_proposal(command))
+        std::get<consensus::OpenPoll>(command).proposal->settled_below = settled_below(request);
+    const auto error =
+        propose(request, {.component_request = request, .deadline = deadline}, std::move(command));
+    if (error) context_.failed(request, *error);
 }
 
 std::size_t Proposer::send_run(std::span<io::Command> commands) {
@@ -154,8 +162,9 @@ void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, Stag
     ordered.for_machine = message.for_machine;
     if (!message.for_machine) ordered.stamp = message_stamp(context_);
     if (staged != nullptr) ordered.data = staged->data();
-    const auto error =
-        propose({serial, serial, message.as_leader, deadline}, std::move(ordered), staged);
+    const auto error = propose(
+        serial, {.component_request = serial, .deadline = deadline, .as_leader = message.as_leader},
+        std::move(ordered), staged);
     if (error) return context_.failed(serial, *error);
     if (!message.starts_source) return;
     message.start->attempt = serial;
@@ -166,7 +175,8 @@ void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, Stag
 /// an unknown outcome. Returns `serial` if that is lower or there is no such request. The state
 /// machine may discard this member's deduplication records below the returned number.
 RequestId Proposer::settled_below(RequestId serial) {
-    const RequestId lowest = requests_.lowest(inside_.retries.lowest(serial));
+    RequestId lowest = inside_.retries.lowest(serial);
+    if (!requests_.empty()) lowest = std::min(lowest, requests_.lowest());
     return changes_.empty() ? lowest : std::min(lowest, changes_.front().change.request);
 }
 
@@ -194,15 +204,14 @@ void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline
 /// of order.
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited) {
     const RequestId serial = change.request;
-    const Origin origin{serial, serial, false, deadline};
-    const auto error =
-        propose(origin, consensus::ChangeRegistry{.from = context_.self,
-                                                  .request = serial,
-                                                  .settled_below = settled_below(serial),
-                                                  .again = has_waited,
-                                                  .parts = std::move(change.parts),
-                                                  .identities = std::move(change.identities)});
-    if (error) context_.failed(serial, *error);
+    ask(serial,
+        consensus::ChangeRegistry{.from = context_.self,
+                                  .request = serial,
+                                  .settled_below = settled_below(serial),
+                                  .again = has_waited,
+                                  .parts = std::move(change.parts),
+                                  .identities = std::move(change.identities)},
+        deadline);
 }
 
 void Proposer::go_on_with_changes() {
@@ -212,8 +221,7 @@ void Proposer::go_on_with_changes() {
         WaitingChange next = std::move(changes_.front());
         changes_.pop_front();
         if (too_late) {
-            const Error why = check_can_commit().value_or(no_leader());
-            context_.failed(next.change.request, why.code, why.message);
+            context_.failed(next.change.request, check_can_commit().value_or(no_leader()));
         } else {
             context_.requests.open(next.change.request, Wait::commit);
             change_registry(next.change, next.deadline, true);
@@ -229,8 +237,7 @@ Payload Proposer::message_to_retry(RequestId request) const {
     return found ? message.data : Payload();
 }
 
-void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged,
-                     const std::function<std::optional<Error>(std::uint16_t)>& check_level) {
+void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
         context_.failed(
@@ -273,9 +280,9 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged,
                               ") requests are pending: retry when some have completed"};
         }
     }
-    if (!error && check_level) error = check_level(consensus::level_needed_by(*command));
-    if (!error)
-        error = propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
+    const PendingRequest pending{.component_request = again.request,
+                                 .as_leader = unknown.as_leader};
+    if (!error) error = propose(*serial, pending, std::move(*command), staged);
     if (error) {
         inside_.retries.asked_again(*serial, again.request, context_.now());
         context_.failed(again.request, *error);
@@ -288,8 +295,8 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged,
 /// commit until an entry of a later term has, so the retry stays pending until then.
 void Proposer::await_earlier_attempts(RequestId serial, RequestId retry) {
     const Retries::Unknown& unknown = inside_.retries.at(serial);
-    Requests::Pending pending{retry, unknown.term, context_.now() + request_timeout,
-                              unknown.command, true};
+    PendingRequest pending{retry, unknown.term, context_.now() + request_timeout, unknown.command,
+                           true};
     inside_.retries.forget(serial);
     const Raft& raft = *group_.raft;
     if (raft.log().term_at(raft.handed_out()).value_or(0) > pending.term)
@@ -299,7 +306,7 @@ void Proposer::await_earlier_attempts(RequestId serial, RequestId retry) {
 
 /// Completes `retry` from the deduplication records, which also cover the entries that a snapshot
 /// has replaced. All committed entries of the request's term must have been applied.
-void Proposer::report_earlier_attempts(RequestId serial, const Requests::Pending& retry) {
+void Proposer::report_earlier_attempts(RequestId serial, const PendingRequest& retry) {
     const RequestId request = retry.component_request;
     const auto index = group_.machine->seen_requests().find(context_.self, serial);
     if (!index) {
@@ -322,9 +329,9 @@ void Proposer::report_earlier_attempts(RequestId serial, const Requests::Pending
             : RequestDone{request, {}, *index, {}});
 }
 
-std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command command,
-                                       StagedCopy* staged) {
-    if (origin.serial != 0) {
+std::optional<Error> Proposer::propose(RequestId serial, PendingRequest pending,
+                                       consensus::Command command, StagedCopy* staged) {
+    if (serial != 0) {
         if (auto error = check_can_commit()) return error;
         if (requests_.size() >= context_.options.member.mailbox_commands) {
             return Error{ErrorCode::would_block,
@@ -335,14 +342,16 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     }
     if (!group_.leader()) return no_leader();
     const bool leads = group_.leads();
-    if (origin.as_leader && !leads) {
+    if (pending.as_leader && !leads) {
         return Error{
             ErrorCode::not_leader,
             "cannot send the message or command as the leader: this member is not the leader"};
     }
-    const Nanos deadline = std::min(origin.deadline, context_.now() + request_timeout);
-    Requests::Pending pending{
-        origin.component_request, group_.term(), deadline, {}, origin.as_leader};
+    if (const auto level = leads ? std::uint16_t{0} : consensus::level_needed_by(command);
+        doubts_leader_level(level))
+        return refuse_for_level(level, pending.component_request != serial);
+    pending.term = group_.term();
+    pending.deadline = std::min(pending.deadline, context_.now() + request_timeout);
     const auto* change = std::get_if<consensus::ChangeRegistry>(&command);
     pending.has_parts = change != nullptr && !change->parts.empty();
     pending.is_retime = std::holds_alternative<consensus::Retime>(command);
@@ -361,12 +370,12 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
         if (auto error = inside_.appender->take(command, bytes)) return error;
     } else {
         if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
-        inside_.forwarder->add(origin.serial, bytes);
+        inside_.forwarder->add(serial, bytes);
         if (base::is_one_of<consensus::CastVote, consensus::CancelAction>(command))
             pending.has_copy = inside_.forwarder->send_copy_ahead(bytes);
     }
     if (can_be_repeated) pending.command = std::move(bytes);
-    if (origin.serial != 0) requests_.add(origin.serial, std::move(pending));
+    if (serial != 0) requests_.add(serial, std::move(pending));
     return std::nullopt;
 }
 
@@ -379,14 +388,14 @@ void Proposer::on_turn() {
 }
 
 void Proposer::stuck(RequestId serial) {
-    const auto ended = requests_.end(serial);
+    const auto ended = requests_.take(serial);
     if (!ended) return;
     refuse(serial, *ended, ErrorCode::would_block,
            "the send queue to the leader is full: retry when pending requests have completed");
 }
 
 void Proposer::refused(const wire::ProposalReply& reply) {
-    std::optional<Requests::Pending> ended = requests_.end(reply.request);
+    std::optional<PendingRequest> ended = requests_.take(reply.request);
     if (!ended) {
         ++context_.drops.stale;
         return;
@@ -413,7 +422,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
 /// rejected retry is kept because the outcome of the original attempt is still unknown. A registry
 /// change is kept so that a retry reuses its number. The change is then applied only once, even if
 /// a duplicate of the rejected attempt still reaches the leader.
-void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
+void Proposer::refuse(RequestId serial, const PendingRequest& request, ErrorCode code,
                       const std::string& why) {
     if (request.has_copy || request.is_open) return requests_.add(serial, request);
     if (inside_.source_starts.contains(serial)) context_.timers.arm(Timer::backlog, context_.now());
@@ -425,7 +434,7 @@ void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorC
 }
 
 void Proposer::settled(MemberId requester, RequestId request, PollId poll) {
-    if (requester != context_.self || !requests_.end(request)) return;
+    if (requester != context_.self || !requests_.take(request)) return;
     context_.requests.complete(RequestDone{request, {}, 0, poll});
 }
 
@@ -436,7 +445,7 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::opened(const consensus::Poll& proposal) {
     if (proposal.requester != context_.self) return;
     const RequestId serial = proposal.proposal->request;
-    std::optional<Requests::Pending> pending = requests_.end(serial);
+    std::optional<PendingRequest> pending = requests_.take(serial);
     if (!pending) return;
     if (!std::exchange(pending->is_open, true)) pending->deadline += proposal.timeout;
     requests_.add(serial, std::move(*pending));
@@ -452,7 +461,7 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
             source_started_at_ = context_.now();
         }
     }
-    if (auto ended = requests_.end(serial)) {
+    if (auto ended = requests_.take(serial)) {
         // Check that the applied entry is this member's own. A clone (a process on a copy of the
         // data directory) can use the same request numbers until the group has detected it.
         // If this member has not retried the request, a clone must be involved if:
@@ -472,7 +481,7 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
     }
 }
 
-void Proposer::complete(RequestId serial, Requests::Pending&& request, RequestDone done) {
+void Proposer::complete(RequestId serial, PendingRequest&& request, RequestDone done) {
     done.request = request.component_request;
     if (context_.options.member.role != Role::observer ||
         settle_outcome(group_.machine->user_machines(), done)) {
@@ -490,7 +499,7 @@ void Proposer::complete_settled_commands() {
     for (auto next = inside_.provisional.begin(); next != inside_.provisional.end();) {
         const auto entry = next++;
         if (!settle_outcome(machines, entry->second)) continue;
-        requests_.end(entry->first);
+        requests_.take(entry->first);
         context_.requests.complete(std::move(entry->second));
         inside_.provisional.erase(entry);
     }
@@ -498,7 +507,7 @@ void Proposer::complete_settled_commands() {
 
 void Proposer::too_old(RequestId serial, bool is_retry) {
     if (inside_.provisional.contains(serial)) return;
-    auto ended = requests_.end(serial);
+    auto ended = requests_.take(serial);
     if (!ended) return;
     const bool retry_is_pending = ended->component_request != serial;
     if (!is_retry && retry_is_pending) return requests_.add(serial, std::move(*ended));
@@ -506,15 +515,16 @@ void Proposer::too_old(RequestId serial, bool is_retry) {
 }
 
 void Proposer::term_began(raft::Term term) {
-    std::vector<Requests::Ended> ended = requests_.end_before_term(term);
-    std::erase_if(ended, [this](const Requests::Ended& each) {
-        if (!each.pending.as_leader || each.pending.component_request == each.serial) return false;
-        report_earlier_attempts(each.serial, each.pending);
-        return true;
-    });
-    fail_all(std::move(ended),
-             "the outcome is unknown because a leader was elected while the request was pending: "
-             "check whether the request took effect before repeating it");
+    requests_.take_if(
+        [term](const PendingRequest& each) { return each.term < term && !each.is_open; },
+        [this](RequestId serial, const PendingRequest& request) {
+            if (request.as_leader && request.component_request != serial)
+                return report_earlier_attempts(serial, request);
+            lose_track_of(
+                serial, request,
+                "the outcome is unknown because a leader was elected while the request was "
+                "pending: check whether the request took effect before repeating it");
+        });
 }
 
 void Proposer::on_heartbeat() {
@@ -522,29 +532,37 @@ void Proposer::on_heartbeat() {
     std::erase_if(inside_.source_starts, [this](const auto& each) {
         return !requests_.contains(each.first) && !inside_.retries.find(each.first);
     });
-    fail_all(requests_.end_due(context_.now()),
-             "the request timed out after about 5 s: it may still take effect");
+    requests_.take_if(
+        [this](const PendingRequest& each) { return each.deadline <= context_.now(); },
+        [this](RequestId serial, const PendingRequest& request) {
+            lose_track_of(serial, request,
+                          "the request timed out after about 5 s: it may still take effect");
+        });
 }
 
-void Proposer::fail_all(std::vector<Requests::Ended> requests, std::string_view why) {
-    for (Requests::Ended& ended : requests) {
-        if (ended.pending.command.size() > 0) {
-            inside_.retries.keep(ended.serial, ended.pending, context_.now());
-        }
-        if (auto stored = inside_.provisional.extract(ended.serial)) {
-            inside_.retries.settled(ended.serial, std::move(stored.mapped()));
-            context_.failed(ended.pending.component_request, ErrorCode::unknown_outcome,
-                            "the command is committed, but no full member has confirmed in time "
-                            "that it has applied it: call retry(), and check with `quorate status` "
-                            "that a full member's replica is current");
-            continue;
-        }
-        context_.failed(ended.pending.component_request, ErrorCode::unknown_outcome,
-                        ended.pending.is_open
-                            ? "the proposal's poll has opened, but this member has not learned its "
-                              "outcome: call retry(), which opens no second poll"
-                            : std::string(why));
+void Proposer::fail_all(std::string_view why) {
+    requests_.take_if([](const PendingRequest&) { return true; },
+                      [&](RequestId serial, const PendingRequest& request) {
+                          lose_track_of(serial, request, why);
+                      });
+}
+
+/// Fails a request that is no longer pending with unknown_outcome, and keeps it for a retry.
+void Proposer::lose_track_of(RequestId serial, const PendingRequest& request,
+                             std::string_view why) {
+    if (request.command.size() > 0) inside_.retries.keep(serial, request, context_.now());
+    if (auto stored = inside_.provisional.extract(serial)) {
+        inside_.retries.settled(serial, std::move(stored.mapped()));
+        why =
+            "the command is committed, but no full member has confirmed in time that it has "
+            "applied it: call retry(), and check with `quorate status` that a full member's "
+            "replica is current";
+    } else if (request.is_open) {
+        why =
+            "the proposal's poll has opened, but this member has not learned its outcome: call "
+            "retry(), which opens no second poll";
     }
+    context_.failed(request.component_request, ErrorCode::unknown_outcome, std::string(why));
 }
 
 }  // namespace quorate::group

@@ -11,13 +11,12 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <map>
 #include <optional>
 #include <span>
 #include <string_view>
-#include <vector>
 
+#include "base/numbered.h"
 #include "consensus/ordered_bytes.h"
 #include "group/core/staged_copy.h"
 #include "group/log/appender.h"
@@ -29,10 +28,10 @@ namespace quorate::group {
 /// Returns the error for the retry of a request that the state machine has rejected.
 Error original_was_rejected();
 
-class Proposer {
+class Proposer : Services {
 public:
-    Proposer(Context& context, const GroupState& group, const QuorumWatch& watch)
-        : context_(context), group_(group), watch_(watch) {}
+    Proposer(const Services& services, const QuorumWatch& watch)
+        : Services(services), watch_(watch) {}
 
     /// Attaches the Appender and Forwarder of the incarnation that this member has just entered.
     void entered(Appender& appender, Forwarder& forwarder) {
@@ -45,11 +44,8 @@ public:
     // ---- requests of the component ----
     /// Proposes `command` for the component's `request`, or fails the request at once if it cannot
     /// be proposed. The request times out at `deadline`, or after request_timeout if that is
-    /// earlier.
+    /// earlier. A poll with OpenPoll::proposal stays pending while it is open, and can be retried.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
-    /// Like ask(), for a poll with OpenPoll::proposal. The request stays pending while the poll is
-    /// open, and can be retried.
-    void open_proposal(consensus::OpenPoll poll, base::Nanos deadline);
     /// Proposes an ordered message. `staged` is null, or a copy of the message's data with
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
@@ -80,19 +76,19 @@ public:
     /// A leader's request is proposed again only while this member leads in the same term. After
     /// that, the retry only reports what became of the earlier attempts, as soon as the log shows
     /// it.
-    ///
-    /// `check_level` gets the protocol level that the command needs. If it returns an error, the
-    /// retry fails with that, and the command stays retryable.
-    void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr,
-               const std::function<std::optional<Error>(std::uint16_t)>& check_level = {});
+    void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
     /// Returns the data that a retry of `request` would send. Returns an empty payload unless
     /// `request` is an ordered message that can still be retried.
     Payload message_to_retry(RequestId request) const;
     /// Returns an error if this member has not joined, or has no quorum or no leader; else nullopt.
     std::optional<Error> check_can_commit() const;
+    /// Returns whether another member leads, and is not known to support the protocol `level`.
+    bool doubts_leader_level(std::uint16_t level) const;
 
     // ---- internal commands, for which no request of the component waits ----
-    std::optional<Error> propose(consensus::Command command);
+    std::optional<Error> propose(consensus::Command command) {
+        return propose(0, {}, std::move(command));
+    }
 
     void on_turn();
 
@@ -120,49 +116,39 @@ public:
     /// gets its final outcome instead.
     void term_began(raft::Term term);
     /// Fails every pending request with unknown_outcome.
-    void fail_all(std::string_view why) { fail_all(requests_.end_all(), why); }
+    void fail_all(std::string_view why);
     void on_heartbeat();
 
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
-    struct Origin {
-        /// The number under which the command is proposed; 0 if no request waits for it.
-        RequestId serial = 0;
-        /// The request number that the component waits on. It differs from `serial` only for a
-        /// retry.
-        RequestId component_request = 0;
-        bool as_leader = false;  ///< True if the command must fail instead of being forwarded.
-        base::Nanos deadline = base::never;
-    };
     struct WaitingChange {
         io::SendTransaction change;
         base::Nanos deadline{};
     };
     /// Appends `command` if this member leads, and otherwise queues it for forwarding to the
-    /// leader. Returns an error if it can do neither. `staged` must be null unless `command` is an
-    /// OrderedMessage.
-    std::optional<Error> propose(const Origin& origin, consensus::Command command,
-                                 StagedCopy* staged = nullptr);
+    /// leader. Returns an error if it can do neither. `serial` is 0 if no request waits for the
+    /// command. `staged` must be null unless `command` is an OrderedMessage.
+    std::optional<Error> propose(RequestId serial, PendingRequest pending,
+                                 consensus::Command command, StagedCopy* staged = nullptr);
+    Error refuse_for_level(std::uint16_t level, bool is_retry) const;
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
     void await_earlier_attempts(RequestId serial, RequestId retry);
-    void report_earlier_attempts(RequestId serial, const Requests::Pending& retry);
+    void report_earlier_attempts(RequestId serial, const PendingRequest& retry);
     /// Posts `done` as the outcome of `request`, or keeps the request pending while its command is
     /// provisional.
-    void complete(RequestId serial, Requests::Pending&& request, RequestDone done);
+    void complete(RequestId serial, PendingRequest&& request, RequestDone done);
     void complete_settled_commands();
     bool lacks_source_start(const io::SendOrdered& message) const;
     bool has_to_wait() const;
     void go_on_with_changes();
     RequestId settled_below(RequestId serial);
-    void refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
+    void refuse(RequestId serial, const PendingRequest& request, ErrorCode code,
                 const std::string& why);
-    void fail_all(std::vector<Requests::Ended> requests, std::string_view why);
+    void lose_track_of(RequestId serial, const PendingRequest& request, std::string_view why);
 
-    Context& context_;
-    const GroupState& group_;
     const QuorumWatch& watch_;
-    Requests requests_;
+    base::Numbered<PendingRequest> requests_;  ///< by serial
     Nanos source_started_at_ = base::long_ago;
     std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
     /// State that is reset when this member leaves its incarnation.

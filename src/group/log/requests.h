@@ -1,4 +1,4 @@
-// Tracks the component's requests that wait for a log entry, so that each completes exactly once.
+// The Proposer's records of the component's requests that wait for a log entry, or for a retry.
 //
 // A request ends when its entry is applied here, when it is rejected, or when its deadline passes.
 // All requests end when this member installs a snapshot, abandons its incarnation or stops.
@@ -13,9 +13,7 @@
 #include <map>
 #include <optional>
 #include <utility>
-#include <vector>
 
-#include "base/numbered.h"
 #include "base/time.h"
 #include "consensus/seen_requests.h"
 #include "quorate/events.h"
@@ -23,65 +21,24 @@
 
 namespace quorate::group {
 
-class Requests {
-public:
-    struct Pending {
-        /// The request number that the component waits on. For a retry this is a new number, while
-        /// the command is proposed under its original number.
-        RequestId component_request = 0;
-        raft::Term term = 0;  ///< The term in which the request was proposed.
-        base::Nanos deadline{};
-        Payload command;         ///< The encoded command if it can be retried; otherwise empty.
-        bool as_leader = false;  ///< True if only the leader may propose the command.
-        /// True if the request contains registry operations. If it succeeds, RequestDone::parts
-        /// holds their results.
-        bool has_parts = false;
-        /// True if Forwarder::send_copy_ahead() has sent a duplicate, which may commit even if the
-        /// original is rejected.
-        bool has_copy = false;
-        bool is_retime = false;  ///< True if the request changes the group's timing.
-        /// True once the request's proposal has opened its poll, or its command is provisional. The
-        /// request then waits for the decision, even in later terms.
-        bool is_open = false;
-    };
-    struct Ended {
-        RequestId serial = 0;
-        Pending pending;
-    };
-
-    /// Adds a request under `serial`, the number with which its command is proposed.
-    void add(RequestId serial, Pending pending) { pending_.add(serial, std::move(pending)); }
-    /// Removes and returns a request. Returns nullopt if the request is not pending.
-    std::optional<Pending> end(RequestId serial) { return pending_.take(serial); }
-    /// Removes and returns the requests that were proposed before `term`, except open proposals.
-    std::vector<Ended> end_before_term(raft::Term term) {
-        return end_if(
-            [&](const Pending& pending) { return pending.term < term && !pending.is_open; });
-    }
-    std::vector<Ended> end_due(base::Nanos now) {
-        return end_if([&](const Pending& pending) { return pending.deadline <= now; });
-    }
-    std::vector<Ended> end_all() {
-        return end_if([](const Pending&) { return true; });
-    }
-    std::size_t size() const { return pending_.size(); }
-    bool contains(RequestId serial) const { return pending_.contains(serial); }
-
-    /// Returns the lowest pending request number, or `next` if there is none below `next`.
-    RequestId lowest(RequestId next) const {
-        return pending_.empty() ? next : std::min(next, pending_.lowest());
-    }
-
-private:
-    template <class Predicate>
-    std::vector<Ended> end_if(Predicate&& ends) {
-        std::vector<Ended> ended;
-        pending_.take_if(ends, [&](RequestId serial, Pending&& pending) {
-            ended.push_back({serial, std::move(pending)});
-        });
-        return ended;
-    }
-    base::Numbered<Pending> pending_;
+struct PendingRequest {
+    /// The request number that the component waits on. For a retry this is a new number, while the
+    /// command is proposed under its original number, the *serial*.
+    RequestId component_request = 0;
+    raft::Term term = 0;  ///< The term in which the request was proposed.
+    base::Nanos deadline = base::never;
+    Payload command = {};    ///< The encoded command if it can be retried; otherwise empty.
+    bool as_leader = false;  ///< True if the command must fail instead of being forwarded.
+    /// True if the request contains registry operations. If it succeeds, RequestDone::parts holds
+    /// their results.
+    bool has_parts = false;
+    /// True if Forwarder::send_copy_ahead() has sent a duplicate, which may commit even if the
+    /// original is rejected.
+    bool has_copy = false;
+    bool is_retime = false;  ///< True if the request changes the group's timing.
+    /// True once the request's proposal has opened its poll, or its command is provisional. The
+    /// request then waits for the decision, even in later terms.
+    bool is_open = false;
 };
 
 /// Keeps requests so that the component can retry them: ordered messages and registry changes whose
@@ -96,27 +53,18 @@ public:
     static constexpr std::size_t most_bytes = 16 << 20;
     static constexpr base::Nanos max_age = std::chrono::seconds(30);
 
-    struct Unknown {
-        /// The request number under which the component made the latest attempt that was proposed.
-        RequestId component_request = 0;
-        Payload command;  ///< The encoded command, as it was proposed.
+    /// The latest attempt that was proposed.
+    struct Unknown : PendingRequest {
         base::Nanos since{};
         /// The outcome, if the entry was applied while the request was kept.
-        std::optional<RequestDone> outcome;
-        bool as_leader = false;
-        raft::Term term = 0;          ///< The term in which the request was proposed.
+        std::optional<RequestDone> outcome = {};
         RequestId refused_retry = 0;  ///< The latest retry that could not be proposed, if any.
     };
 
-    void keep(RequestId serial, Requests::Pending request, base::Nanos now) {
+    void keep(RequestId serial, PendingRequest request, base::Nanos now) {
         forget(serial);
         bytes_ += request.command.size();
-        unknown_[serial] = {request.component_request,
-                            std::move(request.command),
-                            now,
-                            {},
-                            request.as_leader,
-                            request.term};
+        unknown_[serial] = {std::move(request), now};
         while (unknown_.size() > 1 && (unknown_.size() > most || bytes_ > most_bytes)) {
             forget(unknown_.begin()->first);
         }

@@ -86,7 +86,7 @@ private:
         services_, membership_.properties(), log_.proposer(), messages_, machines_, status_};
     StatusSubsystem status_{services_, membership_, log_, lease_.leadership(), voting_, machines_};
     RequestQueue requests_{
-        services_, membership_.watch(), voting_.clocks(), log_,
+        services_, membership_.watch(), voting_.clocks(), log_.proposer(),
         [this](io::Command& command, const Intake& intake) { route(command, intake); }};
 
     /// The order of the calls that begin something. Membership is first, because it adopts the

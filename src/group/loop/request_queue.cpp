@@ -99,7 +99,7 @@ void RequestQueue::take_commands(std::span<io::Command> commands) {
                                   backlog_.empty() && early_requests_.empty() &&
                                   !context_.copy_budget.is_spent();
         if (const std::size_t sent =
-                may_send_run ? log_.proposer().send_run(commands.subspan(next)) : 0) {
+                may_send_run ? proposer_.send_run(commands.subspan(next)) : 0) {
             next += sent;
             continue;
         }
@@ -151,8 +151,7 @@ void RequestQueue::stage_if_long(io::Command& command) {
     if (auto* message = std::get_if<io::SendOrdered>(&command)) {
         stage(message->data, consensus::ordered_head_bytes);
     } else if (const auto* again = std::get_if<io::RetryOrdered>(&command)) {
-        Payload kept =
-            log_.proposer().message_to_retry(again->of + context_.outbox.requests_before());
+        Payload kept = proposer_.message_to_retry(again->of + context_.outbox.requests_before());
         stage(kept, consensus::ordered_head_bytes);
     }
 }
@@ -222,8 +221,8 @@ bool RequestQueue::is_joining_first_group() const {
 /// the leader's announcement of its level. A numbered command may wait for the start of its source.
 bool RequestQueue::must_queue(const io::Command& command) const {
     const auto* message = std::get_if<io::SendOrdered>(&command);
-    if (message != nullptr && log_.proposer().awaits_source_start(*message)) return true;
-    if (log_.doubts_leader_level(level_needed_by(command)) && !context_.life.is_leaving() &&
+    if (message != nullptr && proposer_.awaits_source_start(*message)) return true;
+    if (proposer_.doubts_leader_level(level_needed_by(command)) && !context_.life.is_leaving() &&
         peers_.level_of(group_.leader()) == 0) {
         verify(group_.leader());
         return true;
@@ -236,18 +235,17 @@ bool RequestQueue::must_queue(const io::Command& command) const {
 bool RequestQueue::awaits_source_start() const {
     if (early_requests_.empty()) return false;
     const auto* message = std::get_if<io::SendOrdered>(&early_requests_.front().command);
-    return message != nullptr && log_.proposer().awaits_source_start(*message);
+    return message != nullptr && proposer_.awaits_source_start(*message);
 }
 
 /// Handles the queued requests in order. A request leaves the queue when its deadline passes or
 /// must_queue() becomes false. It is then handled like a new request, and so fails if this member
 /// has not joined.
 void RequestQueue::go_on_with_requests() {
-    if (!context_.life.was_led() && !log_.proposer().check_can_commit())
-        context_.life.mark_as_led();
+    if (!context_.life.was_led() && !proposer_.check_can_commit()) context_.life.mark_as_led();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
         EarlyRequest& first = early_requests_.front();
-        first.deadline = std::max(first.deadline, log_.proposer().earliest_timeout());
+        first.deadline = std::max(first.deadline, proposer_.earliest_timeout());
         if (must_queue(first.command) && now() < first.deadline) return;
         // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(first);

@@ -5,7 +5,8 @@
 #include <deque>
 #include <span>
 
-#include "group/log/log_subsystem.h"
+#include "group/core/subsystem.h"
+#include "group/log/proposer.h"
 
 namespace quorate::group {
 
@@ -14,8 +15,12 @@ public:
     using Route = std::function<void(io::Command& command, const Intake& intake)>;
 
     RequestQueue(const Services& services, const QuorumWatch& watch, ActionClocks& clocks,
-                 LogSubsystem& log, Route route)
-        : Services(services), watch_(watch), clocks_(clocks), log_(log), route_(std::move(route)) {}
+                 Proposer& proposer, Route route)
+        : Services(services),
+          watch_(watch),
+          clocks_(clocks),
+          proposer_(proposer),
+          route_(std::move(route)) {}
 
     void take_commands(std::span<io::Command> commands);
     void go_on_with_requests();
@@ -36,7 +41,7 @@ private:
 
     const QuorumWatch& watch_;
     ActionClocks& clocks_;
-    LogSubsystem& log_;
+    Proposer& proposer_;
     const Route route_;
     /// Commands that were postponed to a later loop iteration because the copy budget
     /// (core/copy_budget.h) was spent, in order of arrival.

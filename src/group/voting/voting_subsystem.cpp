@@ -19,8 +19,6 @@ template <class Asked>
 void VotingSubsystem::open_poll(const Asked& asked, Nanos deadline, PollId id,
                                 std::optional<consensus::ActionTerms> action,
                                 std::optional<consensus::ProposalTerms> proposal) {
-    if (!asked.voters.empty() && !log_.check_level(asked.request, consensus::level_of_voters))
-        return;
     consensus::OpenPoll poll{.poll = id,
                              .requester = context_.self,
                              .request = asked.request,
@@ -31,7 +29,6 @@ void VotingSubsystem::open_poll(const Asked& asked, Nanos deadline, PollId id,
                              .min_yes = asked.min_yes,
                              .proposal = std::move(proposal),
                              .voters = asked.voters};
-    if (poll.proposal) return log_.proposer().open_proposal(std::move(poll), deadline);
     log_.proposer().ask(asked.request, std::move(poll), deadline);
 }
 
@@ -42,7 +39,6 @@ void VotingSubsystem::handle(const io::StartPoll& command, const Intake& intake)
         return context_.failed(command.request, ErrorCode::bad_argument,
                                "a witness cannot propose commands: it stores no application data");
     }
-    if (!log_.check_level(command.request, consensus::level_of_exactly_once)) return;
     machines_.before_command(command.request, {command.machine, command.topic});
     open_poll(command, intake.deadline, context_.random.id<PollId>(), {},
               consensus::ProposalTerms{command.machine});

@@ -29,7 +29,7 @@ struct LongCommands : AmongOthers, ::testing::Test {
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [](RequestId) {}};
-    Proposer proposer{context, known, watch};
+    Proposer proposer{services, watch};
 };
 
 TEST_F(LongCommands, RetryForwardsThePreparedCopyWithoutEncodingItAgain) {

@@ -47,7 +47,7 @@ struct Member : AmongOthers {
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [this](RequestId request) { proposer.stuck(request); }};
-    Proposer proposer{context, known, watch};
+    Proposer proposer{services, watch};
 };
 
 TEST(Proposer, LeaderAppendsAndCompletesTheRequestOnceApplied) {

@@ -54,7 +54,7 @@ struct Replicating : AmongOthers {
     std::vector<std::string> heard;
     std::size_t entries_sent = 0;
     std::size_t states_sent = 0;
-    Proposer proposer{context, known, watch};
+    Proposer proposer{services, watch};
     Syncs syncs{services};
     std::optional<RaftDriver> replica;
 };

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Requests::Pending pending(RequestId component_request, std::size_t bytes = 10) {
+PendingRequest pending(RequestId component_request, std::size_t bytes = 10) {
     return {.component_request = component_request,
             .term = 1,
             .command = Payload(std::string(bytes, 'x'))};

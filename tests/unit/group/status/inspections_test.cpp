@@ -42,7 +42,7 @@ struct Asked : AmongOthers {
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [](std::uint64_t) {}};
-    Proposer proposer{context, known, watch};
+    Proposer proposer{services, watch};
     RecentPolls recorder{context, known};
     Pair pair{services, detection, watch, [](const consensus::Command&) {}};
     StateFetch fetch{services, watch};
