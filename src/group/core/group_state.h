@@ -99,8 +99,6 @@ struct GroupState {
     /// Returns the epoch that applies once the whole log is applied. This member must be in an
     /// incarnation.
     std::uint64_t latest_epoch() const;
-    /// Like latest_epoch(), for the protocol level.
-    std::uint16_t latest_level() const;
     /// Returns the protocol level that a peer must support in order to use this member's state.
     std::uint16_t level() const {
         if (machine) return machine->level();
@@ -111,11 +109,17 @@ struct GroupState {
     /// Returns whether this member is the Raft leader.
     bool leads() const { return raft && raft->role() == raft::Role::leader; }
 
-    /// Calls `visit` for each command in the log that is not yet applied, in log order. Skips
-    /// application entries. This member must be in an incarnation.
-    void for_each_unapplied(const std::function<void(const consensus::Command&)>& visit) const;
-    /// Returns the number of unapplied OpenPoll entries, including proposals. This member must be
-    /// in an incarnation.
+    // ---- the entries that are not yet applied, in log order; these require an incarnation ----
+    /// Calls `visit` for each entry of `kind` whose index is from `first` to `last`.
+    void scan_unapplied(raft::EntryKind kind,
+                        const std::function<void(raft::Index, const consensus::Command&)>& visit,
+                        raft::Index first = 0, raft::Index last = ~raft::Index{0}) const;
+    /// Calls `visit` for each command. Skips application entries.
+    void for_each_unapplied(const std::function<void(const consensus::Command&)>& visit) const {
+        scan_unapplied(raft::EntryKind::command,
+                       [&](raft::Index, const auto& each) { visit(each); });
+    }
+    /// Returns the number of OpenPoll entries, including proposals.
     std::size_t count_unapplied_polls() const;
 };
 

@@ -58,13 +58,12 @@ bool is_for_machine(const consensus::Command& command) {
 
 /// Returns whether `command` would create a machine whose removal its sender had not yet applied.
 /// The state machine cannot ignore such a step, because all releases must apply the log alike.
-bool undoes_removal(const GroupState& group, PendingRemovals& pending,
+bool undoes_removal(const GroupState& group, LogForecast& forecast,
                     const consensus::Command& command) {
     const auto* step = std::get_if<consensus::ControlMachine>(&command);
     if (step == nullptr || !step->creates_machine() || step->offset == 0) return false;
     return group.machine->user_machines().removed_at(step->machine) >= step->offset ||
-           pending.last_of(step->machine, group.raft->log(), group.term(),
-                           group.machine->applied()) >= step->offset;
+           forecast.last_removal_of(step->machine) >= step->offset;
 }
 
 /// Returns the entry kind for `command`. Ordered messages, proposals, registry changes, client
@@ -163,7 +162,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         polls_.collect(*vote);
         return std::nullopt;
     }
-    if (undoes_removal(group_, removals_, command)) return std::nullopt;
+    if (undoes_removal(group_, forecast_, command)) return std::nullopt;
     // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
@@ -185,7 +184,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     }
     if (auto* poll = std::get_if<consensus::OpenPoll>(&command)) {
         // The poll counts the whole group, unless its requester has stated `min_yes`.
-        attendance_.at_end_of_log().apply_to(*poll);
+        forecast_.attendance().apply_to(*poll);
         poll->start = poll_start(context_);
         bytes = {};
     }
@@ -208,7 +207,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     if (bytes.size() == 0) {
         bytes = context_.copy_budget.charged(consensus::encode(command));
     }
-    auto error = put_in(kind_of(command), bytes);
+    auto error = put_in(command, bytes);
     if (!error && asks) polls_.will_open();
     return error;
 }
@@ -232,15 +231,7 @@ void Appender::raise_level() {
         if (const auto* join = std::get_if<consensus::Join>(&command))
             is_ready &= has_announced(join->member.id);
     });
-    if (!is_ready || put_in(kind_of(raise), consensus::encode(raise))) return;
-    raised_in_ = group_.term();
-    log_level_ = std::max(log_level(), raise.level);
-}
-
-std::uint16_t Appender::log_level() {
-    if (std::exchange(log_level_in_, group_.term()) != group_.term())
-        log_level_ = group_.latest_level();
-    return std::max(log_level_, group_.machine->level());
+    if (is_ready && !put_in(raise, consensus::encode(raise))) raised_in_ = group_.term();
 }
 
 /// Returns the protocol level that `command` needs, or nullopt if the log has adopted that.
@@ -291,9 +282,13 @@ std::optional<Error> Appender::adopt_level(std::uint16_t level) {
             return member_lacks_level(member.name, level);
     }
     const consensus::RaiseLevel raise{level};
-    if (auto error = put_in(kind_of(raise), consensus::encode(raise))) return error;
-    log_level_ = raise.level;
-    return std::nullopt;
+    return put_in(raise, consensus::encode(raise));
+}
+
+std::optional<Error> Appender::put_in(const consensus::Command& command, Payload bytes) {
+    std::optional<Error> error = put_in(kind_of(command), std::move(bytes));
+    if (!error) forecast_.appended(group_.raft->log().last_index(), command);
+    return error;
 }
 
 std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
@@ -321,9 +316,7 @@ void Appender::append(const consensus::Command& command) {
     prune_unapplied();
     Payload bytes = consensus::encode(command);
     base::RecyclingString key(bytes.view());
-    if (unapplied_.contains(key)) return;
-    const std::optional<Error> error = put_in(kind_of(command), std::move(bytes));
-    if (error) return;
+    if (unapplied_.contains(key) || put_in(command, std::move(bytes))) return;
     unapplied_by_index_.push_back(
         unapplied_.emplace(std::move(key), group_.raft->log().last_index()).first);
 }

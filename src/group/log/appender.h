@@ -21,8 +21,7 @@
 
 #include "base/recycling.h"
 #include "group/core/services.h"
-#include "group/log/attendance_forecast.h"
-#include "group/log/pending_removals.h"
+#include "group/log/log_forecast.h"
 #include "group/log/round_trips.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_manager.h"
@@ -56,6 +55,7 @@ public:
     /// link, retries would otherwise lengthen the log faster than it commits.
     void append(const consensus::Command& command);
     /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
+    /// Only use it for a command that LogForecast may omit.
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
     /// Appends the commands that take() has queued, until this loop iteration's limit on copied
     /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
@@ -66,12 +66,13 @@ public:
     /// rejections to followers, and returns those of this member. Call it in every loop iteration.
     std::vector<wire::ProposalReply> take_measured();
     /// Returns the protocol level at the end of the log. This member must be the leader.
-    std::uint16_t log_level();
+    std::uint16_t log_level() { return forecast_.level(); }
     RoundTrips& round_trips() { return round_trips_; }
 
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
+    std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
     void drop_queues_of_earlier_term();
     void prune_unapplied();
     std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
@@ -88,8 +89,7 @@ private:
     const ActionClocks& clocks_;
     PollManager& polls_;
     RoundTrips round_trips_{*this};
-    AttendanceForecast attendance_{group_};
-    PendingRemovals removals_;
+    LogForecast forecast_{group_};
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
     /// Retimes that wait for samples of the round trips, in order. Other commands overtake them.
@@ -104,9 +104,6 @@ private:
     base::RecyclingDeque<decltype(unapplied_)::iterator> unapplied_by_index_;
     raft::Term early_in_ = 0;   ///< The term in which the containers above were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
-    /// The highest level that the log of the term `log_level_in_` adopts.
-    std::uint16_t log_level_ = 0;
-    raft::Term log_level_in_ = 0;
     /// The end of the latest wait for members to announce their levels.
     Nanos announcements_due_ = base::long_ago;
 };

@@ -24,21 +24,15 @@ bool LagWatch::has_log_to_end() const {
 }
 
 void LagWatch::scan_committed() {
-    const raft::Log& log = group_.raft->log();
-    const raft::Index first =
-        std::max({lag_->scanned + 1, group_.machine->applied() + 1, log.first_index()});
-    lag_->scanned = group_.raft->commit_index();
-    for (raft::Index index = first; index <= lag_->scanned; ++index) {
-        const raft::Entry& entry = log.at(index);
-        if (entry.kind != raft::EntryKind::command) continue;
-        const Result<consensus::Command> command = consensus::decode(entry.data);
-        if (!command) continue;
-        const auto* leave = std::get_if<consensus::Leave>(&*command);
+    const auto note = [this](raft::Index index, const consensus::Command& command) {
+        const auto* leave = std::get_if<consensus::Leave>(&command);
         if (leave != nullptr && leave->member == context_.self) lag_->evicted_at = index;
         lag_->has_polls |=
             base::is_one_of<consensus::OpenPoll, consensus::CastVote, consensus::ExpirePoll>(
-                *command);
-    }
+                command);
+    };
+    const raft::Index first = std::exchange(lag_->scanned, group_.raft->commit_index()) + 1;
+    group_.scan_unapplied(raft::EntryKind::command, note, first, lag_->scanned);
 }
 
 void LagWatch::update() {

@@ -57,21 +57,12 @@ std::optional<consensus::FinishResize> ResizeTracker::finish(bool may_seat_all) 
 /// Returns the largest of the agreed size, the target of a growth in progress, and the sizes in all
 /// unapplied Resize entries. Uncommitted entries count too, because other members may have seen
 /// them commit.
-std::uint32_t ResizeTracker::largest_known() const {
-    std::uint32_t largest = group_.machine->coming_size();
-    group_.for_each_unapplied([&](const consensus::Command& command) {
-        const auto* resize = std::get_if<consensus::Resize>(&command);
-        if (resize != nullptr) largest = std::max(largest, resize->size);
-    });
-    return largest;
-}
-
-/// Returns the largest size among the Resize entries that follow this member's own unapplied Join,
-/// or 0 if there are none. Such a resize may have completed, because the leader may have received
-/// this member's acknowledgement.
-std::uint32_t ResizeTracker::largest_behind_own_join() const {
-    bool admitted = false;
-    std::uint32_t largest = 0;
+///
+/// For a newcomer, only the entries after its own unapplied Join count. Such a resize may have
+/// completed, because the leader may have received this member's acknowledgement.
+std::uint32_t ResizeTracker::largest_known(bool is_newcomer) const {
+    bool admitted = !is_newcomer;
+    std::uint32_t largest = admitted ? group_.machine->coming_size() : 0;
     group_.for_each_unapplied([&](const consensus::Command& command) {
         const auto* join = std::get_if<consensus::Join>(&command);
         const auto* resize = std::get_if<consensus::Resize>(&command);
@@ -87,7 +78,7 @@ void ResizeTracker::keep_largest_size() {
     const std::uint32_t came_with = std::exchange(inside_, {}).came_with;
     const bool newcomer = came_with != 0;
     if (newcomer) context_.options.spec.size = came_with;
-    const std::uint32_t known = newcomer ? largest_behind_own_join() : largest_known();
+    const std::uint32_t known = largest_known(newcomer);
     if (known > context_.options.spec.size) adopt_greater(known);
 }
 

@@ -70,9 +70,8 @@ public:
 private:
     /// Adopts a larger size that may never have taken effect, and remembers the former size.
     void adopt_greater(std::uint32_t size);
-    std::uint32_t largest_known() const;
+    std::uint32_t largest_known(bool is_newcomer) const;
     std::uint32_t seats_before_growth(bool may_seat_all) const;
-    std::uint32_t largest_behind_own_join() const;
 
     Context& context_;
     const GroupState& group_;
