@@ -11,41 +11,29 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `sender` may forward `command` to the leader. A member may propose commands only
+/// Returns whether `sender` may forward a command to the leader. A member may propose commands only
 /// in its own name, and never those that are reserved for the leader.
-bool may_propose(MemberId sender, const consensus::Command& command) {
-    struct Visitor {
-        MemberId sender;
-        bool operator()(const consensus::Join&) const { return false; }
-        bool operator()(const consensus::Leave& c) const {
-            return c.member == sender && (c.reason == Departure::left || !c.sent.empty());
-        }
-        bool operator()(const consensus::OrderedMessage& c) const {
-            return c.from == sender && !c.as_leader;
-        }
-        bool operator()(const consensus::OpenPoll& c) const { return c.requester == sender; }
-        bool operator()(const consensus::CastVote& c) const { return c.voter == sender; }
-        bool operator()(const consensus::ExpirePoll&) const { return false; }
-        bool operator()(const consensus::CloseAction&) const { return false; }
-        bool operator()(const consensus::CancelAction& c) const { return c.requester == sender; }
-        bool operator()(const consensus::Resize& c) const { return c.requester == sender; }
-        bool operator()(const consensus::FinishResize&) const { return false; }
-        bool operator()(const consensus::Retime& c) const { return c.requester == sender; }
-        bool operator()(const consensus::FinishRetime&) const { return false; }
-        bool operator()(const consensus::ChangeRegistry& c) const { return c.from == sender; }
-        bool operator()(const consensus::ControlMachine& c) const { return c.from == sender; }
-        bool operator()(const consensus::EndLocks&) const { return false; }
-        bool operator()(const consensus::RaiseLevel&) const { return false; }
-        bool operator()(const consensus::RaiseEpoch&) const { return true; }
-        bool operator()(const consensus::Expire&) const { return false; }
-        bool operator()(const consensus::SetProperties& c) const { return c.member == sender; }
-        bool operator()(const consensus::OpenClient& c) const { return c.from == sender; }
-        bool operator()(const consensus::CloseClient& c) const {
-            return c.from == sender && c.turn.number != 0;
-        }
-    };
-    return std::visit(Visitor{sender}, command);
-}
+struct MayPropose {
+    MemberId sender;
+    /// Unless it is listed below, a command that names no proposer is reserved for the leader.
+    bool operator()([[maybe_unused]] const auto& c) const {
+        if constexpr (requires { c.from; }) return c.from == sender;
+        if constexpr (requires { c.requester; }) return c.requester == sender;
+        return false;
+    }
+    bool operator()(const consensus::Leave& c) const {
+        return c.member == sender && (c.reason == Departure::left || !c.sent.empty());
+    }
+    bool operator()(const consensus::OrderedMessage& c) const {
+        return c.from == sender && !c.as_leader;
+    }
+    bool operator()(const consensus::CloseClient& c) const {
+        return c.from == sender && c.turn.number != 0;
+    }
+    bool operator()(const consensus::CastVote& c) const { return c.voter == sender; }
+    bool operator()(const consensus::SetProperties& c) const { return c.member == sender; }
+    bool operator()(const consensus::RaiseEpoch&) const { return true; }
+};
 
 /// The size limit of a forwarded command. It ensures that the command fits into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
@@ -122,7 +110,7 @@ void Appender::drop_queues_of_earlier_term() {
     unapplied_.clear();
 }
 
-/// Queues `command` for take_early(), or returns would_block if the queue is full.
+/// Queues `command` for on_turn(), or returns would_block if the queue is full.
 std::optional<Error> Appender::defer(const consensus::Command& command, Payload& bytes) {
     drop_queues_of_earlier_term();
     if (early_bytes_ >= context_.options.member.uncommitted_bytes) {
@@ -321,21 +309,25 @@ void Appender::append(const consensus::Command& command) {
         unapplied_.emplace(std::move(key), group_.raft->log().last_index()).first);
 }
 
-std::vector<wire::ProposalReply> Appender::take_early() {
-    std::vector<wire::ProposalReply> own_rejections;
+std::vector<wire::ProposalReply> Appender::on_turn() {
     raise_level();
     if (!unapplied_.empty()) prune_unapplied();
-    if (early_.empty() && unstamped_.empty()) return own_rejections;
+    if (early_.empty() && unstamped_.empty() && unmeasured_.empty()) return {};
     drop_queues_of_earlier_term();
-    if (!is_open()) return own_rejections;
+    if (!is_open()) return {};
+    std::vector<wire::ProposalReply> own_rejections;
+    const auto reject = [&](MemberId requester, wire::ProposalReply reply) {
+        if (requester == context_.self) return own_rejections.push_back(std::move(reply));
+        sender_.send_to(requester, std::move(reply));
+    };
     // Retry the commands that are waiting for a timestamp. take_now() puts a command back into
     // unstamped_ if it must wait longer.
     for (consensus::Command& command : std::exchange(unstamped_, {})) {
         Payload bytes;
         (void)take_now(command, bytes);
     }
-    if (group_.raft->commit_index() == 0 || awaits_level()) return own_rejections;
-    while (!early_.empty() && !context_.copy_budget.is_spent()) {
+    const bool may_append = group_.raft->commit_index() != 0 && !awaits_level();
+    while (may_append && !early_.empty() && !context_.copy_budget.is_spent()) {
         auto command = consensus::decode(early_.front());
         const auto level = command ? level_to_adopt(*command) : std::nullopt;
         if (level && awaits_announcements(*level)) break;
@@ -344,35 +336,18 @@ std::vector<wire::ProposalReply> Appender::take_early() {
         early_bytes_ -= bytes.size();
         if (auto refusal = level ? adopt_level(*level) : std::nullopt) {
             const auto [requester, request] = origin_of(*command);
-            reject(requester, rejection_of(request, std::move(*refusal)), own_rejections);
+            reject(requester, rejection_of(request, std::move(*refusal)));
         } else if (command) {
             // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
             (void)take_now(*command, bytes);
         }
     }
-    return own_rejections;
-}
-
-void Appender::reject(MemberId requester, wire::ProposalReply reply,
-                      std::vector<wire::ProposalReply>& own_rejections) {
-    if (requester == context_.self) {
-        own_rejections.push_back(std::move(reply));
-    } else {
-        sender_.send_to(requester, std::move(reply));
-    }
-}
-
-std::vector<wire::ProposalReply> Appender::take_measured() {
-    std::vector<wire::ProposalReply> own_rejections;
-    if (unmeasured_.empty()) return own_rejections;
-    drop_queues_of_earlier_term();
-    if (!is_open()) return own_rejections;
     // take() puts a Retime back into unmeasured_ if it must wait longer.
     for (const consensus::Retime& retime : std::exchange(unmeasured_, {})) {
         consensus::Command command = retime;
         Payload bytes;
-        const std::optional<Error> error = take(command, bytes);
-        if (error) reject(retime.requester, {retime.request, error->code}, own_rejections);
+        if (const auto error = take(command, bytes))
+            reject(retime.requester, {retime.request, error->code});
     }
     return own_rejections;
 }
@@ -380,7 +355,7 @@ std::vector<wire::ProposalReply> Appender::take_measured() {
 void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& proposal) {
     Result<consensus::Command> command = consensus::decode(proposal.command);
     if (!command || proposal.command.size() > max_command_bytes ||
-        !may_propose(from.sender, *command)) {
+        !std::visit(MayPropose{from.sender}, *command)) {
         ++context_.drops.garbage;
         return;
     }

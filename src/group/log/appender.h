@@ -57,14 +57,10 @@ public:
     /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
     /// Only use it for a command that LogForecast may omit.
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
-    /// Appends the commands that take() has queued, until this loop iteration's limit on copied
-    /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
-    /// commit. Also raises the protocol level. Returns this member's commands that are refused
-    /// because of that level. Call it in every loop iteration.
-    std::vector<wire::ProposalReply> take_early();
-    /// Accepts or rejects each queued Retime for which the round trips are now known. Sends the
-    /// rejections to followers, and returns those of this member. Call it in every loop iteration.
-    std::vector<wire::ProposalReply> take_measured();
+    /// Raises the protocol level, and appends the commands that take() has queued and that need
+    /// wait no longer. Sends the rejections to followers, and returns those of this member. Call it
+    /// in every loop iteration.
+    std::vector<wire::ProposalReply> on_turn();
     /// Returns the protocol level at the end of the log. This member must be the leader.
     std::uint16_t log_level() { return forecast_.level(); }
     RoundTrips& round_trips() { return round_trips_; }
@@ -83,8 +79,6 @@ private:
     bool awaits_announcements(std::uint16_t level);
     std::optional<Error> adopt_level(std::uint16_t level);
     std::vector<MemberRecord> members_below(std::uint16_t level) const;
-    void reject(MemberId requester, wire::ProposalReply reply,
-                std::vector<wire::ProposalReply>& own_rejections);
 
     const ActionClocks& clocks_;
     PollManager& polls_;

@@ -383,8 +383,7 @@ void Proposer::on_turn() {
     go_on_with_changes();
     if (inside_.appender == nullptr) return;
     if (!inside_.provisional.empty()) complete_settled_commands();
-    for (const wire::ProposalReply& reply : inside_.appender->take_early()) refused(reply);
-    for (const wire::ProposalReply& reply : inside_.appender->take_measured()) refused(reply);
+    for (const wire::ProposalReply& reply : inside_.appender->on_turn()) refused(reply);
 }
 
 void Proposer::stuck(RequestId serial) {

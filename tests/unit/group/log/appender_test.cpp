@@ -41,6 +41,15 @@ TEST(Appender, DropsAProposalMadeInAnotherMembersName) {
     EXPECT_EQ(here.length(), before + 1);
 }
 
+TEST(Appender, DropsAProposalThatIsReservedForTheLeader) {
+    Appending here;
+    const raft::Index before = here.length();
+    const consensus::Command raise = consensus::RaiseLevel{consensus::newest_level};
+    here.appender->handle_proposal(here.from(2), {7, consensus::encode(raise)});
+    EXPECT_EQ(here.length(), before);
+    EXPECT_EQ(here.context.drops.garbage, 1u);
+}
+
 TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
     Appending here;
     const consensus::ChangeRegistry change{
@@ -58,12 +67,12 @@ TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheBaseLevel) {
     const raft::Index before = here.length();
     here.appender->handle_proposal(here.from(2),
                                    {7, consensus::encode(consensus::Resize{member(2), 7, 5})});
-    here.appender->take_early();
+    here.appender->on_turn();
     EXPECT_EQ(here.length(), before);
     EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
 
     here.announce(2);
-    here.appender->take_early();
+    here.appender->on_turn();
     ASSERT_EQ(here.length(), before + 2);
     EXPECT_EQ(here.known.raft->log().at(before + 1).data.view(),
               consensus::encode(consensus::RaiseLevel{consensus::base_level}).view());
@@ -90,7 +99,7 @@ TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
     consensus::Command resize = consensus::Resize{member(1), 7, 5};
     Payload bytes;
     EXPECT_FALSE(appender.take(resize, bytes)) << "it waits";
-    appender.take_early();
+    appender.on_turn();
     EXPECT_EQ(here.length(), before);
     here.context.options.member.uncommitted_bytes = bytes.size();
     EXPECT_EQ(appender.take(resize, bytes).value().code, ErrorCode::would_block);
@@ -107,14 +116,14 @@ TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
     open.action = consensus::ActionTerms{here.context.now() - 1s, 1ms, 1ms,
                                          here.context.options.member.clock};
     here.appender->handle_proposal(here.from(2), {1, consensus::encode(open)});
-    here.appender->take_early();
+    here.appender->on_turn();
     EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
     here.appender->handle_proposal(here.from(3),
                                    {7, consensus::encode(consensus::Resize{member(3), 7, 5})});
     EXPECT_EQ(here.length(), before + 1) << "other commands do not wait";
 
     here.clocks.wall().pending_until = base::long_ago;
-    here.appender->take_early();
+    here.appender->on_turn();
     EXPECT_TRUE(std::holds_alternative<consensus::OpenPoll>(here.last()));
 }
 
