@@ -36,9 +36,34 @@ inline constexpr std::uint64_t all_locks = ~std::uint64_t{0};
 class DueActions;
 struct MirrorChannel;
 
+enum class Needs : std::uint8_t {
+    nothing,       ///< The request works in a leaderless group too.
+    coordination,  ///< It needs a coordinated group, but is not queued for a leader.
+    leader,        ///< It is also queued while this member joins its first incarnation.
+};
+
+/// What an open request waits for. That determines its error if the incarnation or the member ends.
+enum class Wait : std::uint8_t {
+    leader,    ///< It is queued, and so has had no effect.
+    commit,    ///< Its command may be in the log.
+    sync,      ///< The leader's commit index.
+    vote,      ///< Its poll, or a measurement of the clock.
+    transfer,  ///< The election of the chosen member.
+    answer,    ///< The answer to its question.
+    peers,     ///< Links or replies that outlast an incarnation.
+    stop,      ///< This member's stop, which completes it after all other requests.
+};
+
+/// How the worker treats a request. A request's member `handling` replaces these defaults.
+struct Handling {
+    Needs needs = Needs::leader;
+    Wait wait = Wait::commit;  ///< Irrelevant if the request always completes at once.
+};
+
 // ---- what the component asks for; `request` comes back in RequestDone ----
 /// Group::send().
 struct SendToGroup {
+    static constexpr Handling handling{Needs::nothing, Wait::peers};
     RequestId request = 0;
     Payload data;
     /// The term of the lease that the component saw at its call, or 0. The worker may have stepped
@@ -58,11 +83,13 @@ struct SendOrdered {
 };
 /// Group::send_to_leader().
 struct SendToLeader {
+    static constexpr Handling handling{Needs::leader, Wait::peers};
     RequestId request = 0;
     Payload data;
 };
 /// Group::send_to_member() and reply().
 struct SendToMember {
+    static constexpr Handling handling{Needs::nothing, Wait::peers};
     RequestId request = 0;
     MemberId to;
     Payload data;
@@ -70,6 +97,7 @@ struct SendToMember {
 };
 /// Group::ask().
 struct Ask {
+    static constexpr Handling handling{Needs::nothing, Wait::answer};
     RequestId request = 0;
     MemberId to;
     Payload data;
@@ -78,12 +106,14 @@ struct Ask {
 };
 /// Group::answer().
 struct Answer {
+    static constexpr Handling handling{Needs::nothing, Wait::peers};
     RequestId request = 0;
     QuestionId question;
     Payload data;
 };
 /// Group::publish(): to whoever has subscribed to the beginning of its topic.
 struct Publish {
+    static constexpr Handling handling{Needs::nothing, Wait::peers};
     RequestId request = 0;
     std::string topic;
     Payload data;
@@ -91,12 +121,14 @@ struct Publish {
 };
 /// Group::subscribe() and unsubscribe().
 struct Subscribe {
+    static constexpr Handling handling{Needs::nothing, Wait::peers};
     RequestId request = 0;
     std::string topic;
     bool wanted = true;
 };
 /// Group::set_property(). An empty value takes it away.
 struct SetProperty {
+    static constexpr Handling handling{Needs::nothing};
     RequestId request = 0;
     Property property;
 };
@@ -113,38 +145,47 @@ struct StartPoll {
 };
 /// Group::send_vote(); in the log: consensus::CastVote.
 struct SendVote {
+    static constexpr Handling handling{Needs::leader, Wait::vote};
     RequestId request = 0;
     PollId poll;
     bool yes = false;
 };
 /// Group::transfer_leadership().
 struct TransferLeadership {
+    static constexpr Handling handling{Needs::leader, Wait::transfer};
     RequestId request = 0;
     MemberId to;
 };
 /// Group::resign().
 struct Resign {
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
     Duration pause{};
 };
 /// Group::set_priority().
 struct SetPriority {
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
     std::uint8_t priority = 0;
 };
 /// Group::set_ready().
 struct SetReady {
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
     bool ready = false;
     std::string reason = {};
 };
 /// Group::continue_alone().
 struct ContinueAlone {
+    /// It must not outlast its caller's statement.
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
 };
 /// Group::retry(): an ordered message whose outcome stayed unknown, once more. It is applied once
 /// all the same.
 struct RetryOrdered {
+    /// It refers to a request that was made after joining.
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
     RequestId of = 0;
 };
@@ -218,16 +259,20 @@ struct AskForTiming {
 };
 /// Group::sync(): done when this member has applied all that is decided by now.
 struct Sync {
+    static constexpr Handling handling{Needs::leader, Wait::sync};
     RequestId request = 0;
 };
 /// What a Registry changes: all parts or none. In the log: consensus::ChangeRegistry.
 struct SendTransaction {
+    /// The Proposer has a queue of its own for registry changes.
+    static constexpr Handling handling{Needs::coordination};
     RequestId request = 0;
     std::vector<registry::Part> parts;
     std::vector<std::string> identities = {};  ///< that access lists may name
 };
 /// Coordinator::leave_group() and stop_group().
 struct LeaveGroup {
+    static constexpr Handling handling{Needs::nothing, Wait::stop};
     RequestId request = 0;
     bool stays_member = false;  ///< it ends, and comes back: a durable one
 };

@@ -13,17 +13,7 @@
 
 namespace quorate::group {
 
-/// What an open request waits for. That determines its error in RequestLedger::fail_all().
-enum class Wait : std::uint8_t {
-    leader,    ///< It is queued, and so has had no effect.
-    commit,    ///< Its command may be in the log.
-    sync,      ///< The leader's commit index.
-    vote,      ///< Its poll, or a measurement of the clock.
-    transfer,  ///< The election of the chosen member.
-    answer,    ///< The answer to its question.
-    peers,     ///< Links or replies that outlast an incarnation.
-    stop,      ///< This member's stop, which completes it after all other requests.
-};
+using io::Wait;
 
 class RequestLedger {
 public:

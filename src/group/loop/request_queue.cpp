@@ -22,33 +22,13 @@ bool wants_result(const io::Command& command) {
     return action != nullptr && action->wants_result;
 }
 
-/// Returns what `command` waits for if its subsystem does not complete it at once.
-Wait wait_of(const io::Command& command) {
-    if (std::holds_alternative<io::Sync>(command)) return Wait::sync;
-    if (std::holds_alternative<io::SendVote>(command)) return Wait::vote;
-    if (std::holds_alternative<io::TransferLeadership>(command)) return Wait::transfer;
-    if (std::holds_alternative<io::Ask>(command)) return Wait::answer;
-    if (std::holds_alternative<io::LeaveGroup>(command)) return Wait::stop;
-    return base::is_one_of<io::SendToGroup, io::SendToMember, io::SendToLeader, io::Publish,
-                           io::Subscribe>(command)
-               ? Wait::peers
-               : Wait::commit;
-}
-
-/// Returns whether `command` is available only in a coordinated group.
-bool needs_a_leader(const io::Command& command) {
-    return !base::is_one_of<io::SendToGroup, io::SendToMember, io::Ask, io::Answer, io::Publish,
-                            io::Subscribe, io::SetProperty, io::LeaveGroup>(command);
-}
-
-/// Returns whether `command` must be queued while this member joins the group for the first time.
-/// That applies to all commands that need a leader, with these exceptions: registry changes have
-/// their own queue in the Proposer, a retry refers to a request made after joining, Resign,
-/// SetPriority and SetReady are local, and ContinueAlone must not outlast its statement.
-bool waits_for_join(const io::Command& command) {
-    return needs_a_leader(command) &&
-           !base::is_one_of<io::SendTransaction, io::RetryOrdered, io::Resign, io::SetPriority,
-                            io::SetReady, io::ContinueAlone>(command);
+io::Handling handling_of(const io::Command& command) {
+    return std::visit(
+        []<class Request>(const Request&) {
+            if constexpr (requires { Request::handling; }) return Request::handling;
+            return io::Handling{};
+        },
+        command);
 }
 
 bool starts_proposal(const io::Command& command) {
@@ -162,17 +142,18 @@ void RequestQueue::on_command(io::Command& command, std::unique_ptr<StagedCopy> 
     if (auto* again = std::get_if<io::RetryOrdered>(&command)) {
         again->of += context_.outbox.requests_before();
     }
-    context_.requests.open(request_of(command), wait_of(command));
-    if (wants_result(command)) context_.outbox.expect_result(request_of(command));
+    const RequestId request = request_of(command);
+    const io::Handling handling = handling_of(command);
+    context_.requests.open(request, handling.wait);
+    if (wants_result(command)) context_.outbox.expect_result(request);
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
     if (context_.life.has_stopped() || (context_.life.is_leaving() && !leaves)) {
-        context_.failed(request_of(command), ErrorCode::left,
-                        "this member has left or is leaving the group");
+        context_.failed(request, ErrorCode::left, "this member has left or is leaving the group");
         return;
     }
-    if (context_.is_leaderless() && needs_a_leader(command)) {
+    if (context_.is_leaderless() && handling.needs != io::Needs::nothing) {
         context_.failed(
-            request_of(command), ErrorCode::not_coordinated,
+            request, ErrorCode::not_coordinated,
             "this request needs a leader, and a leaderless group (kind membership) has none: use "
             "Kind::coordinated");
         return;
@@ -188,8 +169,8 @@ void RequestQueue::on_command(io::Command& command, std::unique_ptr<StagedCopy> 
     const bool keeps_order =
         is_deduplicated(command) &&
         std::ranges::any_of(early_requests_, is_deduplicated, &EarlyRequest::command);
-    if (keeps_order || (waits && !overtakes && waits_for_join(command))) {
-        context_.requests.open(request_of(command), Wait::leader);
+    if (keeps_order || (waits && !overtakes && handling.needs == io::Needs::leader)) {
+        context_.requests.open(request, Wait::leader);
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }
@@ -250,7 +231,7 @@ void RequestQueue::go_on_with_requests() {
         // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(first);
         early_requests_.pop_front();
-        context_.requests.open(request_of(next.command), wait_of(next.command));
+        context_.requests.open(request_of(next.command), handling_of(next.command).wait);
         route_(next.command, {next.staged.get(), next.deadline});
     }
 }
