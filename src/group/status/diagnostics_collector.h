@@ -28,7 +28,6 @@ public:
     void on_raft_step();
 
     ElectionRecorder& elections() { return elections_; }
-    const ElectionRecorder& elections() const { return elections_; }
     void publish_elections();
     /// Publishes the metrics, and logs dropped frames and beacon problems. Call periodically.
     void publish_metrics();

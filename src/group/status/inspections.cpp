@@ -148,35 +148,40 @@ void Inspections::on_turn() {
 
 void Inspections::take_up(Waiting next) {
     const wire::Inspect& question = next.question;
-    const auto respond = [&](decltype(wire::Inspection::answer) response) {
-        answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
-               next.origin);
-    };
     if (const auto refusal = check_access(question.subject, next.origin)) {
         if (!is_allowed_for_readers(question.subject))
             context_.audit.record(next.origin, "refused a change" + describe_change(question));
-        return respond(RequestDone{0, refusal, 0, {}});
+        return respond(next, RequestDone{0, refusal, 0, {}});
     }
+    if (!is_allowed_for_readers(question.subject) && !is_new_change(next.from, question)) return;
+    const auto complete = [this, nonce = question.nonce](std::optional<Error> error) {
+        changed(nonce, RequestDone{0, std::move(error), 0, {}});
+    };
     switch (question.subject) {
         case wire::Inspect::Subject::status:
             free_at_ += share * (group_.roster().size() * per_node);
-            return respond(status_());
+            return respond(next, status_());
         case wire::Inspect::Subject::elections:
-            return respond(std::vector<ElectionRecord>(elections_.records().begin(),
-                                                       elections_.records().end()));
+            return respond(next, std::vector<ElectionRecord>(elections_.records().begin(),
+                                                             elections_.records().end()));
         case wire::Inspect::Subject::polls: {
             std::vector<PollRecord> polls = polls_.records();
             free_at_ += share * (polls.size() * (1 + group_.roster().size()) * per_node);
-            return respond(std::move(polls));
+            return respond(next, std::move(polls));
         }
         case wire::Inspect::Subject::registry:
             return take_up_read(std::move(next));
         case wire::Inspect::Subject::change:
-            return change(next.from, question, next.origin);
+            if (auto problem = propose_change(next)) complete(std::move(problem));
+            return;
         case wire::Inspect::Subject::continue_alone:
-            return continue_alone(next.from, question, next.origin);
+            return lone_founding_.continue_alone([this, complete, origin = next.origin](
+                                                     std::optional<Error> error) {
+                context_.audit.record(origin, error ? "did not continue alone" : "continued alone");
+                complete(std::move(error));
+            });
         case wire::Inspect::Subject::transfer:
-            return transfer(next.from, question, next.origin);
+            return complete(transfer(next));
     }
 }
 
@@ -204,11 +209,8 @@ std::optional<Error> Inspections::check_access(wire::Inspect::Subject subject,
 
 void Inspections::take_up_read(Waiting next) {
     const wire::Inspect& question = next.question;
-    const auto respond = [&](decltype(wire::Inspection::answer) response) {
-        answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
-               next.origin);
-    };
-    if (const auto why = check_registry_available()) return respond(RequestDone{0, why, 0, {}});
+    if (const auto why = check_registry_available())
+        return respond(next, RequestDone{0, why, 0, {}});
     if (const auto view = views_.find({next.from.sender, question.view}); view != views_.end()) {
         // The response to a repeated request may still be on its way.
         if (view->second.nonce == question.nonce && sender_.is_held_up(question.reply_to)) return;
@@ -217,14 +219,11 @@ void Inspections::take_up_read(Waiting next) {
         const std::string why = proposer_.check_can_commit()
                                     ? " has no leader with a quorum"
                                     : " has not caught up with a leader in time";
-        return respond(RequestDone{
-            0,
-            Error{ErrorCode::no_quorum,
-                  "the member " + context_.options.name + why + ": retry, or query another member"},
-            0,
-            {}});
+        const Error error{ErrorCode::no_quorum, "the member " + context_.options.name + why +
+                                                    ": retry, or query another member"};
+        return respond(next, RequestDone{0, error, 0, {}});
     }
-    respond(read(next.from.sender, question, next.origin));
+    respond(next, read(next.from.sender, question, next.origin));
 }
 
 /// A member without a leader waits too, so that a read outlasts an election.
@@ -373,42 +372,28 @@ bool Inspections::is_new_change(const wire::Header& from, const wire::Inspect& q
     return fresh;
 }
 
-void Inspections::continue_alone(const wire::Header& from, const wire::Inspect& question,
-                                 const Origin& origin) {
-    if (!is_new_change(from, question)) return;
-    const auto respond = [this, origin, nonce = question.nonce](std::optional<Error> error) {
-        context_.audit.record(origin, error ? "did not continue alone" : "continued alone");
-        changed(nonce, RequestDone{0, std::move(error), 0, {}});
-    };
-    lone_founding_.continue_alone(respond);
-}
-
-void Inspections::transfer(const wire::Header& from, const wire::Inspect& question,
-                           const Origin& origin) {
-    if (!is_new_change(from, question)) return;
+std::optional<Error> Inspections::transfer(const Waiting& request) {
     const Result<> begun =
-        group_.leads() ? group_.raft->transfer_leadership(context_.time, question.transfer_to)
-                       : Error{ErrorCode::not_leader,
-                               "only the leader can transfer leadership: query the leader"};
-    context_.audit.record(origin,
+        group_.leads()
+            ? group_.raft->transfer_leadership(context_.time, request.question.transfer_to)
+            : Error{ErrorCode::not_leader,
+                    "only the leader can transfer leadership: query the leader"};
+    context_.audit.record(request.origin,
                           begun ? "began a leadership transfer" : "refused a leadership transfer");
-    RequestDone done;
-    if (!begun) done.error = begun.error();
-    changed(question.nonce, std::move(done));
+    return begun ? std::nullopt : std::optional(begun.error());
 }
 
-void Inspections::change(const wire::Header& from, const wire::Inspect& question,
-                         const Origin& origin) {
-    if (!is_new_change(from, question)) return;
+std::optional<Error> Inspections::propose_change(const Waiting& request) {
+    const wire::Inspect& question = request.question;
     auto problem = check_registry_available();
     if (!problem) problem = proposer_.check_can_commit();
     if (!problem) {
         problem = proposer_.propose(consensus::ChangeRegistry{
             .from = context_.self, .parts = question.parts, .visit = question.nonce});
     }
-    context_.audit.record(
-        origin, (problem ? "refused a change" : "proposed a change") + describe_change(question));
-    if (problem) changed(question.nonce, RequestDone{0, std::move(problem), 0, {}});
+    context_.audit.record(request.origin, (problem ? "refused a change" : "proposed a change") +
+                                              describe_change(question));
+    return problem;
 }
 
 void Inspections::changed(std::uint64_t visit, RequestDone done) {

@@ -89,12 +89,14 @@ private:
     std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                 decltype(wire::Inspection::answer) answer, const Origin& origin = {});
+    void respond(const Waiting& request, decltype(wire::Inspection::answer) response) {
+        answer(request.from.sender, request.question.reply_to, request.question.nonce,
+               std::move(response), request.origin);
+    }
     wire::RegistryPage read(MemberId asker, const wire::Inspect& question, const Origin& origin);
     bool is_new_change(const wire::Header& from, const wire::Inspect& question);
-    void continue_alone(const wire::Header& from, const wire::Inspect& question,
-                        const Origin& origin);
-    void transfer(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
-    void change(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
+    std::optional<Error> transfer(const Waiting& request);
+    std::optional<Error> propose_change(const Waiting& request);
 
     Proposer& proposer_;
     LoneFounding& lone_founding_;

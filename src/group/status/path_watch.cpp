@@ -48,7 +48,7 @@ void PathWatch::on_heartbeat() {
     metrics.datagram_send_errors = transport_.datagram_send_errors();
 }
 
-/// Fills `paths` with at least one path to each peer for which `is_measured_` returns true.
+/// Fills `paths` with at least one path to each peer that Links::measures().
 /// Overwrites the entries in place, so that their strings reuse their memory.
 void PathWatch::list_paths(std::vector<PathStatus>& paths) const {
     std::size_t count = 0;

@@ -5,59 +5,30 @@
 
 namespace quorate::group {
 
-namespace {
-
-/// Counts the live voters and the tolerable failures. Each result is the minimum over all
-/// conditions that a quorum must meet.
-class QuorumMargin {
-public:
-    explicit QuorumMargin(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
-
-    /// Applies the quorum conditions of raft/quorum.h to `configuration`. A joint configuration
-    /// needs a majority of both its old and its new voters, and one failure can affect both sets,
-    /// so the set with the smaller margin decides.
-    void consider(const raft::Configuration& configuration) {
-        const std::size_t seated = consider_half(configuration.voters);
-        std::size_t distinct = seated;
-        if (configuration.joint()) {
-            consider_half(configuration.outgoing);
-            distinct += count(configuration.outgoing, &configuration.voters);
-        }
-        spare(distinct, configuration.seat_floor());
-    }
-    std::uint32_t voters() const { return static_cast<std::uint32_t>(voters_); }
-    std::uint32_t to_spare() const { return static_cast<std::uint32_t>(to_spare_); }
-
-private:
-    std::size_t consider_half(const std::vector<MemberId>& half) {
-        const std::size_t there = count(half, nullptr);
-        voters_ = std::min(voters_, there);
-        spare(there, half.size() / 2 + 1);
-        return there;
-    }
-    std::size_t count(const std::vector<MemberId>& ids, const std::vector<MemberId>* but) const {
-        return static_cast<std::size_t>(
-            std::count_if(ids.begin(), ids.end(), [&](const MemberId& id) {
-                return (but == nullptr || !raft::is_among(id, *but)) && alive_(id);
-            }));
-    }
-    void spare(std::size_t there, std::size_t needed) {
-        to_spare_ = std::min(to_spare_, there - std::min(there, needed));
-    }
-
-    const std::function<bool(MemberId)>& alive_;
-    std::size_t voters_ = std::numeric_limits<std::uint32_t>::max();
-    std::size_t to_spare_ = std::numeric_limits<std::uint32_t>::max();
-};
-
-}  // namespace
-
+/// Applies the quorum conditions of raft/quorum.h. A joint configuration needs a majority of both
+/// its old and its new voters, and one failure can affect both sets, so the smallest margin
+/// decides.
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive) {
-    QuorumMargin fewest(alive);
-    fewest.consider(committed);
-    fewest.consider(latest);
-    return {latest.seats, fewest.voters(), fewest.to_spare()};
+    std::size_t voters = std::numeric_limits<std::uint32_t>::max();
+    std::size_t margin = voters;
+    const auto require = [&margin](std::size_t live, std::size_t needed) {
+        margin = std::min(margin, live - std::min(live, needed));
+    };
+    const auto require_majority = [&](const std::vector<MemberId>& half) {
+        const auto live = static_cast<std::size_t>(std::ranges::count_if(half, std::cref(alive)));
+        voters = std::min(voters, live);
+        require(live, half.size() / 2 + 1);
+        return live;
+    };
+    for (const raft::Configuration* each : {&committed, &latest}) {
+        std::size_t distinct = require_majority(each->voters);
+        if (each->joint()) require_majority(each->outgoing);
+        for (const MemberId& id : each->outgoing)
+            distinct += !raft::is_among(id, each->voters) && alive(id) ? 1 : 0;
+        require(distinct, each->seat_floor());
+    }
+    return {latest.seats, static_cast<std::uint32_t>(voters), static_cast<std::uint32_t>(margin)};
 }
 
 void SeatWatch::refresh() {

@@ -77,10 +77,6 @@ const registry::Tree& StatusPublisher::current_registry() const {
     return group_.machine ? group_.machine->registry().tree() : empty_tree_;
 }
 
-void StatusPublisher::show_registry() {
-    show_registry(current_registry());
-}
-
 void StatusPublisher::show_registry(const registry::Tree& tree) {
     if (tree == registry_) return;
     if (registry_state_ == io::RegistryState::stored) {
@@ -108,8 +104,8 @@ void StatusPublisher::release_views(bool has_session, raft::Index applied) {
     const bool is_stranded = context_.run > 0 && !context_.life.is_leaving() && !may_catch_up;
     stranded_since_ = is_stranded ? std::min(stranded_since_, now) : base::never;
     if (stranded_since_ > now - context_.timing().peer_timeout) return;
-    show_registry(
-        group_.machine->registry().tree());  // even if the stored roster lacks this member
+    // Publish the tree even if the stored roster lacks this member.
+    show_registry(group_.machine->registry().tree());
     show_registry_state(io::RegistryState::stored);
 }
 

@@ -37,7 +37,7 @@ public:
         lateness_ = {.last = late, .greatest = std::max(late, lateness_.greatest)};
     }
     /// Publishes only the registry.
-    void show_registry();
+    void show_registry() { show_registry(current_registry()); }
     /// Advances the io::RegistryState. Call it in an incarnation, after publish(). `has_session` is
     /// true if the component sees a session, and `applied` is the applied log index.
     void release_views(bool has_session, raft::Index applied);

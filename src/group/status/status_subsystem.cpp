@@ -3,8 +3,6 @@
 #include "group/log/log_subsystem.h"
 #include "group/machines/machine_subsystem.h"
 #include "group/membership/membership_subsystem.h"
-#include "group/status/transfers.h"
-#include "group/status/waiting_for.h"
 #include "group/voting/voting_subsystem.h"
 
 namespace quorate::group {
@@ -38,10 +36,7 @@ void StatusSubsystem::complete_status(GroupStatus& status) {
     context_.measurements.values().clock_offset_error = status.clock_offset_error;
     membership_.describe(status);
     status.keys_differ = key_comparison_.differing();
-    if (context_.life.is_leaving()) return;
-    status.waiting_for = waiting_for(context_, group_, peers_, membership_.watch(),
-                                     membership_.joining(), missing_, status);
-    if (status.waiting_for.empty()) status.waiting_for = leadership_.waiting_for();
+    if (!context_.life.is_leaving()) status.waiting_for = waiting_for(status);
 }
 
 ElectionTrigger StatusSubsystem::why_elected(MemberId leader, raft::Term term) {
@@ -98,6 +93,17 @@ void StatusSubsystem::incarnation_ends(LifeEvent ending) {
     publisher_.withhold_views();
 }
 
+/// Appends the snapshots and logs that this leader is sending.
+void StatusSubsystem::list_transfers(std::vector<TransferStatus>& transfers) const {
+    for (const MemberRecord& member : group_.roster()) {
+        const auto transfer = group_.raft->transfer_to(context_.time, member.id);
+        if (!transfer) continue;
+        transfers.push_back({transfer->is_snapshot ? TransferKind::snapshot : TransferKind::log,
+                             member.id, sender_.name_of(member.id), transfer->done_bytes,
+                             transfer->total_bytes, transfer->bytes_per_second});
+    }
+}
+
 void StatusSubsystem::on_heartbeat() {
     path_watch_.on_heartbeat();
     key_comparison_.on_heartbeat();
@@ -106,7 +112,7 @@ void StatusSubsystem::on_heartbeat() {
     GroupMetrics& metrics = context_.measurements.values();
     metrics.may_fail = seats_.may_fail();
     metrics.transfers.clear();
-    list_transfers(context_, group_, sender_, metrics.transfers);
+    if (group_.leads()) list_transfers(metrics.transfers);
     machines_.list_uploads(metrics.transfers);
     diagnostics_.publish_metrics();
 }

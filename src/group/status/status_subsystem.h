@@ -55,6 +55,10 @@ private:
     void run() override { inspections_.on_turn(); }
     void complete_status(GroupStatus& status);
     void meet_roster();
+    void list_transfers(std::vector<TransferStatus>& transfers) const;
+    // ---- waiting_for.cpp ----
+    std::string waiting_for(const GroupStatus& status) const;
+    std::string waiting_outside() const;
 
     MembershipSubsystem& membership_;
     Leadership& leadership_;
