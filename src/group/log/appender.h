@@ -105,14 +105,14 @@ private:
 /// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,
 /// up to a size limit. Queries to the leader (Sync, KeepSession, KeepClients) are not commands, and
 /// use their own frames.
-class Forwarder {
+class Forwarder : Services {
 public:
     /// Called for each command that could not be sent, because the link to the leader is full or
     /// the leader's endpoint is unknown.
     using Stuck = std::function<void(std::uint64_t request)>;
 
-    Forwarder(const GroupState& group, FrameSender& sender, Stuck stuck)
-        : group_(group), sender_(sender), stuck_(std::move(stuck)) {}
+    Forwarder(const Services& services, Stuck stuck)
+        : Services(services), stuck_(std::move(stuck)) {}
 
     /// Queues `command`. If the leader rejects it, the leader sends a ProposalReply that carries
     /// `request`, unless `request` is 0.
@@ -133,8 +133,6 @@ public:
 private:
     bool send(wire::Proposals together, bool has_room);
 
-    const GroupState& group_;
-    FrameSender& sender_;
     const Stuck stuck_;
     std::vector<wire::Proposals> frames_;  ///< The frames that wait to be sent.
     std::size_t bytes_ = 0;                ///< The bytes of commands in the last frame.

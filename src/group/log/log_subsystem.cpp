@@ -139,7 +139,7 @@ raft::Options LogSubsystem::raft_options(Nanos withhold_until) {
 
 void LogSubsystem::incarnation_began() {
     appender_.emplace(services(), voting_.clocks(), voting_.polls());
-    forwarder_.emplace(group_, sender_, [this](std::uint64_t request) {
+    forwarder_.emplace(services(), [this](std::uint64_t request) {
         if (!sessions_.refused(request)) proposer_.stuck(request);
     });
     syncs_.emplace(services());

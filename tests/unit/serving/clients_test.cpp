@@ -113,7 +113,7 @@ struct Serving : AmongOthers {
                      [this](const wire::KeepClients& ask) {
                          if (const auto kept = keeper.asked(ask, known.term())) desk.kept(*kept);
                      }};
-    Forwarder forwarder{known, post, [this](std::uint64_t number) { desk.refused(number); }};
+    Forwarder forwarder{services, [this](std::uint64_t number) { desk.refused(number); }};
 };
 
 TEST(ClientProxy, PublishesAChangeWithTheTreeThatContainsIt) {

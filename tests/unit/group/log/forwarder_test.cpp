@@ -21,7 +21,7 @@ struct Forwarding : AmongOthers {
     }
 
     std::vector<std::uint64_t> stuck;
-    Forwarder forwarder{known, post, [this](std::uint64_t request) { stuck.push_back(request); }};
+    Forwarder forwarder{services, [this](std::uint64_t request) { stuck.push_back(request); }};
 };
 
 TEST(Forwarder, BatchesProposalsIntoOneFramePerFlush) {

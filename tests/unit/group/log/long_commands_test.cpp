@@ -28,7 +28,7 @@ struct LongCommands : AmongOthers, ::testing::Test {
 
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
-    Forwarder forwarder{known, post, [](RequestId) {}};
+    Forwarder forwarder{services, [](RequestId) {}};
     Proposer proposer{services, watch};
 };
 

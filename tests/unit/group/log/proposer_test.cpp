@@ -46,7 +46,7 @@ struct Member : AmongOthers {
 
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
-    Forwarder forwarder{known, post, [this](RequestId request) { proposer.stuck(request); }};
+    Forwarder forwarder{services, [this](RequestId request) { proposer.stuck(request); }};
     Proposer proposer{services, watch};
 };
 

@@ -41,7 +41,7 @@ struct Asked : AmongOthers {
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
     std::optional<PollManager> polls;
     std::optional<Appender> appender;
-    Forwarder forwarder{known, post, [](std::uint64_t) {}};
+    Forwarder forwarder{services, [](std::uint64_t) {}};
     Proposer proposer{services, watch};
     RecentPolls recorder{context, known};
     Pair pair{services, detection, watch, [](const consensus::Command&) {}};
