@@ -54,8 +54,8 @@ private:
     void end_incarnation(LifeEvent ending);
 
     // ---- routing.cpp ----
-    template <class... Input>
-    auto offer(Input&... input);
+    template <class Extra, class... Input>
+    void offer(const Extra& extra, Input&... input);
     void route(const io::TransportEvent& event);
     void route(const io::FrameArrived& arrived);
     void route(io::Command& command, const Intake& intake);

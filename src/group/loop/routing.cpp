@@ -2,8 +2,6 @@
 // input without a handler does not compile.
 #include "group/loop/loop_impl.h"
 
-#include "base/variants.h"
-
 namespace quorate::group {
 
 namespace {
@@ -13,51 +11,41 @@ concept Handles = requires(Front& front, Input&... input) {
     front.handle(input...);
 };
 
-template <class Front, class... Input>
-void offer_to(Front& front, Input&... input) {
-    if constexpr (Handles<Front, Input...>) {
-        front.wake();
-        front.handle(input...);
-    }
+/// Returns std::true_type if `front` has a handle() for the input, with or without `extra`.
+template <class Front, class Extra, class... Input>
+auto offer_to(Front& front, [[maybe_unused]] const Extra& extra, [[maybe_unused]] Input&... input) {
+    constexpr bool takes_extra = Handles<Front, Input..., const Extra>;
+    constexpr bool handles = takes_extra || Handles<Front, Input...>;
+    if constexpr (handles) front.wake();
+    if constexpr (takes_extra) front.handle(input..., extra);
+    if constexpr (handles && !takes_extra) front.handle(input...);
+    return std::bool_constant<handles>();
 }
 
 }  // namespace
 
-/// Passes an input to each subsystem that handles it. Returns std::true_type if there is one.
-/// Membership posts MemberJoined before messages delivers that member's waiting messages, and the
-/// log may move from an effect, so it comes after the others that read one.
-template <class... Input>
-auto GroupLoop::Impl::offer(Input&... input) {
+/// Passes an input to each subsystem that handles it. Membership posts MemberJoined before messages
+/// delivers that member's waiting messages, and the log may move from an input, so it comes last.
+template <class Extra, class... Input>
+void GroupLoop::Impl::offer(const Extra& extra, Input&... input) {
     const auto offer_in_order = [&](auto&... fronts) {
-        (offer_to(fronts, input...), ...);
-        return std::bool_constant<(Handles<std::remove_reference_t<decltype(fronts)>, Input...> ||
-                                   ...)>();
+        (offer_to(fronts, extra, input...), ...);
+        static_assert((decltype(offer_to(fronts, extra, input...))::value || ...),
+                      "no subsystem handles this input");
     };
-    return offer_in_order(membership_, messages_, voting_, machines_, sessions_, lease_, status_,
-                          log_);
+    offer_in_order(membership_, messages_, voting_, machines_, sessions_, lease_, status_, log_);
 }
 
 void GroupLoop::Impl::route(io::Command& command, const Intake& intake) {
-    std::visit(
-        [&](auto& request) {
-            const auto alone = offer(request);
-            const auto with_intake = offer(request, intake);
-            static_assert(alone || with_intake, "no subsystem handles this request");
-        },
-        command);
+    std::visit([&](auto& request) { offer(intake, request); }, command);
 }
 
 void GroupLoop::Impl::route(io::ClientRequests& requests) {
-    offer(requests);
+    offer(nullptr, requests);
 }
 
 void GroupLoop::Impl::route(consensus::Effect& effect) {
-    std::visit(
-        [this](auto& each) {
-            const auto is_handled = offer(each);
-            static_assert(is_handled, "no subsystem handles this effect");
-        },
-        effect);
+    std::visit([this](auto& each) { offer(nullptr, each); }, effect);
 }
 
 void GroupLoop::Impl::route(const io::TransportEvent& event) {
@@ -66,8 +54,7 @@ void GroupLoop::Impl::route(const io::TransportEvent& event) {
             if constexpr (std::is_same_v<Kind, io::FrameArrived>) {
                 route(each);
             } else {
-                const auto is_handled = offer(each);
-                static_assert(is_handled, "no subsystem handles this event");
+                offer(nullptr, each);
             }
         },
         event);
@@ -76,18 +63,13 @@ void GroupLoop::Impl::route(const io::TransportEvent& event) {
 void GroupLoop::Impl::route(const io::FrameArrived& arrived) {
     const std::optional<wire::Frame> frame = membership_.screen(arrived);
     if (!frame) return;
-    const wire::Header& from = frame->header;
     std::visit(
         [&]<class Body>(const Body& body) {
             if constexpr (std::is_same_v<Body, wire::RaftFrame>) {
-                receive_raft(from, body);
-            } else if constexpr (std::is_same_v<Body, wire::Inspect>) {
-                offer(from, body, arrived);
+                receive_raft(frame->header, body);
             } else if constexpr (!std::is_same_v<Body, wire::Beacon> &&
-                                 !std::is_same_v<Body,
-                                                 wire::OtherDeployment>) {  // screen() took those
-                const auto is_handled = offer(from, body);
-                static_assert(is_handled, "no subsystem handles this frame");
+                                 !std::is_same_v<Body, wire::OtherDeployment>) {
+                offer(arrived, frame->header, body);  // screen() has taken those two.
             }
         },
         frame->body);
