@@ -55,9 +55,9 @@ public:
     /// Completes the syncs that wait for `index` at most. Returns whether there was one.
     bool applied(std::uint64_t index);
 
-    // ---- the leader confirms its leadership with a quorum, then replies with its commit index
-    // ----
-    /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
+    // ---- the leader's side ----
+    /// Starts a Raft read for `member`'s query `round`, which confirms the leadership with a
+    /// quorum. If the read fails, the member retries.
     void asked(MemberId member, std::uint64_t round);
     /// Replies to the queries whose reads are ready in `output`, and drops those that failed.
     void answer(const raft::Output& output);
