@@ -59,7 +59,7 @@ TEST_F(DelayedMessages, FromAFormerLeaderAreDropped) {
     check_for(20ms);
     world_.network().mend_all();
     check_for(3s);
-    EXPECT_EQ(world_.process(successor)->loop->drops().stale_leader, 1U);
+    EXPECT_EQ(world_.process(successor)->loop->drops()[DropCause::stale_leader], 1U);
 }
 
 }  // namespace

@@ -138,9 +138,9 @@ TEST_P(Moving, peers_stop_sending_to_the_old_address) {
     world.renumber(MovingWorld::observer, former, false);
     group.run_for(1s);
     const Process& heir = *world.process(MovingWorld::observer);
-    const std::uint64_t dropped = heir.loop->drops().wrong_receiver;
+    const std::uint64_t dropped = heir.loop->drops()[DropCause::wrong_receiver];
     group.run_for(3s);
-    EXPECT_EQ(heir.loop->drops().wrong_receiver, dropped);
+    EXPECT_EQ(heir.loop->drops()[DropCause::wrong_receiver], dropped);
     group.expect_all_together();
 }
 

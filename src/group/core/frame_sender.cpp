@@ -88,7 +88,7 @@ void FrameSender::forget_sent_bulk() {
 
 bool FrameSender::note(bool taken) {
     ++frames_sent_;
-    if (!taken) context_.measurements.link_full();
+    if (!taken) ++context_.drops[DropCause::link_full];
     return taken;
 }
 

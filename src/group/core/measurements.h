@@ -37,10 +37,6 @@ public:
     /// What was proposed is not this member's to commit any more.
     void forget_proposed() { timed_ = 0; }
     void election_ended(const ElectionRecord& record);
-    void link_full() { ++link_full_; }
-    void rate_limited() { ++rate_limited_; }
-    /// `unseen`: what the transport dropped already.
-    void set_drops(const DropCounters& drops, const io::UnseenDrops& unseen);
 
     GroupMetrics& values() { return values_; }
     const GroupMetrics& values() const { return values_; }
@@ -58,8 +54,6 @@ private:
     std::array<Timed, max_timed> ring_{};  ///< of entries under way, oldest first
     std::size_t oldest_ = 0;
     std::size_t timed_ = 0;
-    std::uint64_t link_full_ = 0;
-    std::uint64_t rate_limited_ = 0;
 };
 
 /// The smoothed round-trip time after one more of `measured` (RFC 6298, section 2).

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -11,6 +12,7 @@
 
 #include "base/drift.h"
 #include "consensus/state_machine.h"
+#include "quorate/metrics.h"
 #include "quorate/spec.h"
 #include "raft/raft.h"
 #include "registry/limits.h"
@@ -147,25 +149,12 @@ struct LoopOptions {
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once
 /// per message. The counters never decrease.
 struct DropCounters {
-    std::uint64_t garbage = 0;
-    std::uint64_t other_version = 0;
-    std::uint64_t other_group = 0;
-    std::uint64_t too_large = 0;
-    std::uint64_t other_incarnation = 0;
-    std::uint64_t wrong_receiver = 0;
-    /// Application messages that expired while their sender or this member was not in the roster.
-    std::uint64_t unknown_sender = 0;
-    /// Frames from authenticated senders whose Security::token differs from this member's.
-    std::uint64_t other_deployment = 0;
-    /// Frames that were not authenticated with the claimed sender's key.
-    std::uint64_t forged_sender = 0;
-    /// Frames that are out of date, such as unexpected responses and frames from a member that was
-    /// declared dead or has since restarted.
-    std::uint64_t stale = 0;
-    /// Input that was dropped because a bounded queue or member list was full.
-    std::uint64_t overflow = 0;
-    /// Messages that were dropped because of MemberOptions::drop_stale_leader_messages.
-    std::uint64_t stale_leader = 0;
+    std::uint64_t& operator[](DropCause cause) { return counts[static_cast<std::size_t>(cause)]; }
+    std::uint64_t operator[](DropCause cause) const {
+        return counts[static_cast<std::size_t>(cause)];
+    }
+
+    std::array<std::uint64_t, drop_causes> counts{};
 };
 
 }  // namespace quorate::group

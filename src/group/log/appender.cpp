@@ -356,7 +356,7 @@ void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& p
     Result<consensus::Command> command = consensus::decode(proposal.command);
     if (!command || proposal.command.size() > max_command_bytes ||
         !std::visit(MayPropose{from.sender}, *command)) {
-        ++context_.drops.garbage;
+        ++context_.drops[DropCause::garbage];
         return;
     }
     Payload bytes = proposal.command;

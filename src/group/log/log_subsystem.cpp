@@ -48,7 +48,7 @@ void LogSubsystem::handle(const wire::Header& from, const wire::Sync& frame) {
 
 void LogSubsystem::handle(const wire::Header& from, const wire::SyncReply& frame) {
     if (!group_.raft || group_.leader() != from.sender) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return;
     }
     syncs_->answered(frame.round, frame.index);

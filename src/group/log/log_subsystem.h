@@ -67,7 +67,7 @@ public:
     void handle(const consensus::Repeated& effect);
     void handle(consensus::CommandStored& effect);
     void handle(const consensus::RegistryChanged& effect);
-    void handle(const consensus::Malformed&) { ++context_.drops.garbage; }
+    void handle(const consensus::Malformed&) { ++context_.drops[DropCause::garbage]; }
     /// Returns whether `message` must be dropped, because this follower abandons a stuck leader.
     bool ignores(const raft::Message& message) const {
         return stuck_leader_.ignores(message, now());

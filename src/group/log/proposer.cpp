@@ -396,7 +396,7 @@ void Proposer::stuck(RequestId serial) {
 void Proposer::refused(const wire::ProposalReply& reply) {
     std::optional<PendingRequest> ended = requests_.take(reply.request);
     if (!ended) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return;
     }
     if (!reply.reason.empty()) return refuse(reply.request, *ended, reply.error, reply.reason);

@@ -51,7 +51,7 @@ void Access::warn_if_token_is_weak() {
 }
 
 void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame) {
-    ++context_.drops.other_deployment;
+    ++context_.drops[DropCause::other_deployment];
     const std::string name = "the deployment's token (Security::token) differs from that of ";
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         post_notice(name + hello->self.name + " at " + hello->self.endpoint);
@@ -70,7 +70,7 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
 }
 
 void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& frame) {
-    ++context_.drops.forged_sender;
+    ++context_.drops[DropCause::forged_sender];
     const Origin origin = sender_.origin_of(arrived);
     post_notice("refused a process at " + origin.address + " that acts as a member: its key file " +
                 base::quote_for_log(origin.key_file) + " is read-only");
@@ -81,7 +81,7 @@ void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& f
 }
 
 void Access::refuse_root(const wire::Frame& frame) {
-    ++context_.drops.forged_sender;
+    ++context_.drops[DropCause::forged_sender];
     if (!std::exchange(has_reported_root_, true))
         post_notice(std::string("refused a member that runs as root") + io::account_rule);
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
@@ -109,7 +109,7 @@ bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Frame& f
     const wire::Header& header = frame.header;
     if (!arrived.key) {
         const bool keys_disabled = !transport_.key();
-        if (!keys_disabled) ++context_.drops.forged_sender;
+        if (!keys_disabled) ++context_.drops[DropCause::forged_sender];
         return keys_disabled;
     }
     // An authenticated frame shows that a peer has accepted this member's key.
@@ -128,7 +128,7 @@ bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Frame& f
         return false;
     }
     if (may_change_key(*peer, arrived.key, frame)) return true;
-    ++context_.drops.stale;
+    ++context_.drops[DropCause::stale];
     return false;
 }
 
@@ -168,7 +168,7 @@ void Access::log_key_change(MemberId id, const io::FrameArrived& arrived) {
 }
 
 void Access::report_impersonation(MemberId id, const Peer& peer, const base::PublicKey& key) {
-    ++context_.drops.forged_sender;
+    ++context_.drops[DropCause::forged_sender];
     post_notice("dropped a frame that claims to be from member " + peer.intro.name + " (" +
                 id.hex() + ") but uses a different key (key file " +
                 base::quote_for_log(transport_.key_file(key)) + ')');

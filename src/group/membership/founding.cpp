@@ -259,7 +259,7 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
 void Founding::answered(const wire::Header& from, const wire::FoundingAck& answer) {
     if (!own_ || answer.founding != own_->id || answer.sent != own_->sent ||
         !own_->asked.contains(from.sender)) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return;
     }
     own_->answered.insert(from.sender);
@@ -382,7 +382,7 @@ void Founding::founded(const wire::FoundingDone& done) {
     if (group_.raft || context_.life.is_leaving() ||
         !hold_off_.has_accepted(founding.incarnation) || !named ||
         founding.spec != accepted_spec_) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return;
     }
     enter(done, nullptr);

@@ -36,19 +36,19 @@ std::optional<wire::Frame> FrameGate::read(const Payload& bytes) {
     DropCounters& drops = context_.drops;
     switch (error.drop) {
         case wire::Drop::garbage:
-            ++drops.garbage;
+            ++drops[DropCause::garbage];
             break;
         case wire::Drop::other_version:
-            ++drops.other_version;
+            ++drops[DropCause::other_version];
             access_.post_notice("dropped a frame with protocol " + error.detail +
                                 ": this member supports only version " +
                                 std::to_string(wire::protocol_version));
             break;
         case wire::Drop::other_group:
-            ++drops.other_group;
+            ++drops[DropCause::other_group];
             break;
         case wire::Drop::too_large:
-            ++drops.too_large;
+            ++drops[DropCause::too_large];
             break;
     }
     return std::nullopt;
@@ -62,22 +62,22 @@ bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
     const bool gone =
         peers_.is_dead(header.sender) && !std::holds_alternative<wire::Farewell>(body);
     if (!header.sender || gone) {
-        ++drops.stale;
+        ++drops[DropCause::stale];
         return false;
     }
     const bool to_anyone = is_to_anyone(body);
     if (to_anyone != !header.receiver || (!to_anyone && header.receiver != context_.self)) {
-        ++drops.wrong_receiver;
+        ++drops[DropCause::wrong_receiver];
         return false;
     }
     if (context_.is_leaderless() && !is_of_a_leaderless_group(body)) {
-        ++drops.other_incarnation;
+        ++drops[DropCause::other_incarnation];
         return false;
     }
     if (!is_of_an_incarnation(body)) return true;
     if (context_.is_leaderless()) {
         // A leaderless group has no incarnation, so the header must not name one.
-        if (header.incarnation) ++drops.other_incarnation;
+        if (header.incarnation) ++drops[DropCause::other_incarnation];
         return !header.incarnation;
     }
     // The frame must come from this member's incarnation. If this member is in none yet, the frame
@@ -86,7 +86,7 @@ bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
                                      : joining_.asks(header.incarnation) ||
                                            hold_off_.has_accepted(header.incarnation);
     if (!header.incarnation || !ours) {
-        ++drops.other_incarnation;
+        ++drops[DropCause::other_incarnation];
         return false;
     }
     return true;

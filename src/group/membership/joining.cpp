@@ -199,7 +199,7 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
 std::optional<std::string> Joining::answered(const wire::Header& from,
                                              const wire::JoinReply& reply) {
     if (!target_ || reply.nonce != target_->nonce) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return std::nullopt;
     }
     const bool inside = group_.raft != nullptr;

@@ -29,14 +29,14 @@ public:
 
     bool add(std::string_view piece) override {
         if (parser_.add(piece)) return true;
-        ++context_.drops.garbage;
+        ++context_.drops[DropCause::garbage];
         return false;
     }
     std::optional<raft::State> finish(const raft::Snapshot& snapshot) override {
         std::optional<consensus::StateMachine> read = parser_.take();
         if (!read || read->founding().incarnation != incarnation_ ||
             read->applied() > snapshot.index || !is_of_our_group(read->founding())) {
-            ++context_.drops.garbage;
+            ++context_.drops[DropCause::garbage];
             return std::nullopt;
         }
         if (context_.options.member.role == Role::witness) read->forget_registry();

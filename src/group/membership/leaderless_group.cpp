@@ -45,7 +45,7 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
         return false;
     }
     if (members.size() >= max_members_met) {
-        ++context_.drops.overflow;
+        ++context_.drops[DropCause::overflow];
         return false;
     }
     // The member may have returned at another endpoint, so stop contacting its old endpoint.

@@ -27,9 +27,9 @@ std::optional<wire::Frame> MembershipSubsystem::screen(const io::FrameArrived& a
 bool MembershipSubsystem::admits(const io::FrameArrived& arrived, const wire::Frame& frame) {
     const bool is_query = std::holds_alternative<wire::Inspect>(frame.body);
     if (std::holds_alternative<wire::Beacon>(frame.body)) {
-        ++context_.drops.garbage;
+        ++context_.drops[DropCause::garbage];
     } else if (arrived.read_only && !arrived.same_deployment) {
-        ++context_.drops.other_deployment;
+        ++context_.drops[DropCause::other_deployment];
     } else if (arrived.read_only) {
         // The header may name any member, so the frame must not reach the code that tracks peers.
         if (is_query) return gate_.lets_in(frame.header, frame.body);
@@ -53,7 +53,7 @@ bool MembershipSubsystem::admits_peer(const io::FrameArrived& arrived, const wir
     // Drop the frame if it was authenticated with a key other than the one known for its sender.
     if (!access_.may_speak_for(arrived, frame)) return false;
     if (!discovery_.applications().accepts(frame)) {
-        ++context_.drops.other_group;
+        ++context_.drops[DropCause::other_group];
         return false;
     }
     if (older_peers_.is_older(frame)) {
@@ -105,11 +105,11 @@ void MembershipSubsystem::handle(const io::BeaconHeard& event) {
     if (!frame) return;
     const auto* beacon = std::get_if<wire::Beacon>(&frame->body);
     if (beacon == nullptr) {
-        ++context_.drops.garbage;
+        ++context_.drops[DropCause::garbage];
         return;
     }
     if (!discovery_.applications().accepts_beacon(frame->header, *beacon)) {
-        ++context_.drops.other_group;
+        ++context_.drops[DropCause::other_group];
         return;
     }
     if (frame->header.sender == context_.self && is_sole_durable_voter() &&

@@ -89,7 +89,7 @@ bool MembershipSubsystem::is_of_accepted_start(const io::FrameArrived& arrived,
     }
     if (hello != nullptr) transport_.learn_key(hello->self.endpoint, arrived.key);
     if (!objection) return false;
-    ++context_.drops.stale;
+    ++context_.drops[DropCause::stale];
     if (hello != nullptr) discovery_.object(from, *hello, *objection);
     if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body))
         handle_outdated_reply(from, *reply);

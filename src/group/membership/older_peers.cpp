@@ -38,7 +38,7 @@ bool OlderPeers::lacks(MemberId id, std::uint16_t level) const {
 
 void OlderPeers::take(const wire::Frame& frame) {
     const wire::Header& from = frame.header;
-    ++context_.drops.other_version;
+    ++context_.drops[DropCause::other_version];
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         note(from, hello->self, hello->standing);
         // A leaderless process would take a reply for an admission.

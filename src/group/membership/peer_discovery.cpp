@@ -118,7 +118,7 @@ void PeerDiscovery::mark_predecessors_dead(MemberId now_there, const std::string
 const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloReply& reply) {
     auto* const asked = peers_.find_target(reply.nonce);
     if (asked == nullptr) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         hellos_.on_late_reply(from.sender, reply.self.endpoint);
         return nullptr;
     }

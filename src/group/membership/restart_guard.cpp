@@ -96,7 +96,7 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
         contender->held_bytes += arrived.bytes.size();
         contender->held.push_back(arrived);
     } else {
-        ++context_.drops.overflow;
+        ++context_.drops[DropCause::overflow];
     }
     return std::nullopt;
 }
@@ -188,7 +188,7 @@ std::vector<io::FrameArrived> RestartGuard::on_turn() {
     std::erase_if(contenders_, [&](const Contender& contender) {
         const bool is_forgotten =
             !group_.machine || contender.heard_at + context_.forgets_after() < context_.now();
-        if (is_forgotten) context_.drops.stale += contender.held.size();
+        if (is_forgotten) context_.drops[DropCause::stale] += contender.held.size();
         return is_forgotten;
     });
     for (auto next = contenders_.begin(); next != contenders_.end();) {

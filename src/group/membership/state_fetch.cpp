@@ -89,7 +89,7 @@ void StateFetch::serve(MemberId to, const wire::StateRequest& request) {
     if (!offer_ || offer_->as_of != request.as_of) {
         if (!group_.raft || may_found(context_) ||
             carry_over_claim(context_, group_, peers_, watch_) != request.as_of) {
-            ++context_.drops.stale;
+            ++context_.drops[DropCause::stale];
             return;
         }
         offer_ = {
@@ -107,7 +107,7 @@ void StateFetch::serve(MemberId to, const wire::StateRequest& request) {
 bool StateFetch::take(MemberId from, const wire::StatePiece& piece) {
     if (!download_ || !may_fetch() || from != download_->donor || piece.as_of != download_->as_of ||
         piece.offset != download_->received || piece.data.size() == 0) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return false;
     }
     Download& download = *download_;

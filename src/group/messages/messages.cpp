@@ -248,11 +248,12 @@ std::vector<consensus::SentCount> Messages::sent_counts() const {
 void Messages::arrived(const wire::Header& from, const wire::AppMessages& messages) {
     if (from.receiver_run != context_.run) {
         // The messages were addressed to this member before its restart.
-        context_.drops.stale += messages.messages.size();
+        context_.drops[DropCause::stale] += messages.messages.size();
         return;
     }
     const MessageOrder::Place place = order_.place(from, messages, now());
-    if (place == MessageOrder::Place::late) context_.drops.stale += messages.messages.size();
+    if (place == MessageOrder::Place::late)
+        context_.drops[DropCause::stale] += messages.messages.size();
     if (place != MessageOrder::Place::next) return;
     take_in_order(from, messages);
     take_held(from.sender);
@@ -278,7 +279,7 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         // The sender has already left, so drop these messages and report them as lost.
         // on_member_left() has not reported them yet: it reports losses only up to the message
         // count in the sender's Leave entry, and these messages lie beyond that count.
-        context_.drops.unknown_sender += messages.messages.size();
+        context_.drops[DropCause::unknown_sender] += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;
     }
@@ -289,7 +290,7 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         static_cast<std::size_t>(std::ranges::count(waiting_, false, &Waiting::is_marker));
     if (of_sender >= max_waiting_frames_of_one || frames >= max_waiting_frames ||
         waiting_bytes_ >= max_waiting_bytes) {
-        context_.drops.overflow += messages.messages.size();
+        context_.drops[DropCause::overflow] += messages.messages.size();
         return add_loss_behind_waiting(from, lost + messages.messages.size());
     }
     // Make frames expire in order of arrival, even if peer_timeout was just shortened. Otherwise
@@ -332,7 +333,7 @@ void Messages::admit_waiting() {
             waiting_bytes_ += bytes_of(each.messages);
             waiting_.push_back(std::move(each));
         } else {
-            context_.drops.unknown_sender += each.messages.messages.size();
+            context_.drops[DropCause::unknown_sender] += each.messages.messages.size();
             const std::uint64_t lost = each.lost + each.messages.messages.size();
             // Report the loss before the sender's next frame, which may also be in the queue.
             const auto behind = std::find_if(next, waiting.end(), [&](const auto& later) {
@@ -443,7 +444,7 @@ void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::ui
                        is_from_replaced_leader(from, messages);
     const auto dropped = static_cast<std::uint64_t>(
         stale ? std::ranges::count_if(messages.messages, std::not_fn(outlasts_leadership)) : 0);
-    context_.drops.stale_leader += dropped;
+    context_.drops[DropCause::stale_leader] += dropped;
     if (lost + dropped > 0) context_.outbox.post(MessagesLost{from, lost + dropped});
     for (const wire::AppMessage& message : messages.messages) {
         if (!stale || outlasts_leadership(message)) deliver(from, messages, message);
@@ -477,7 +478,7 @@ void Messages::deliver(MemberId from, const wire::AppMessages& sent,
         case wire::AppMessage::Address::leader:
             // Drop a message for the leader if this member no longer leads.
             if (!group_.leads()) {
-                ++context_.drops.stale;
+                ++context_.drops[DropCause::stale];
                 break;
             }
             context_.outbox.post(

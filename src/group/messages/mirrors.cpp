@@ -311,7 +311,7 @@ bool Mirrors::receive(OpenMirror& mirror, MemberId from, const wire::MirrorBlock
     // A block with a token from the future would outrank all others. If the token is genuine, the
     // block is requested again when this member learns of the term.
     if (block.version.token > FencingToken{group_.epoch(), group_.term()}) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return false;
     }
     io::MirrorChannel& channel = *mirror.channel;

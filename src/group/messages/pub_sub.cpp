@@ -41,7 +41,7 @@ void PubSub::arrived(MemberId from, const wire::AppMessage& message) {
     const std::string_view all = message.data.view();
     const std::size_t end = all.find(end_of_topic);
     if (end == all.npos) {
-        ++context_.drops.garbage;
+        ++context_.drops[DropCause::garbage];
         return;
     }
     if (!wants(all.substr(0, end))) return;

@@ -67,7 +67,7 @@ void RequestResponse::arrived(MemberId from, const wire::AppMessage& message) {
 void RequestResponse::answered(MemberId from, const wire::AppMessage& message) {
     const auto question = asked_.find(message.question);
     if (question == asked_.end() || question->second.to != from) {
-        ++context_.drops.stale;
+        ++context_.drops[DropCause::stale];
         return;
     }
     RequestDone done{question->second.request, {}, 0, {}};

@@ -207,7 +207,12 @@ void DiagnosticsCollector::publish_metrics() {
         metrics.budgets.clear();
     }
     if (context_.options.spec.durable) list_newcomers(metrics.newcomers);
-    context_.measurements.set_drops(context_.drops, transport_.dropped());
+    DropCounters drops = context_.drops;
+    const io::UnseenDrops unseen = transport_.dropped();
+    drops[DropCause::garbage] += unseen.garbage;
+    drops[DropCause::unknown_key] += unseen.unknown_key;
+    drops[DropCause::several_parts] += unseen.several_parts;
+    metrics.dropped = drops.counts;
     metrics.events_lost = context_.outbox.lost();
     mailbox_.publish_metrics(metrics);
     log_trouble();

@@ -118,7 +118,7 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question,
     const std::size_t bytes = bytes_of(question);
     if (waiting_.size() + syncing_.size() >= share_of(origin, most_questions) ||
         waiting_bytes_ + bytes > share_of(origin, most_question_bytes)) {
-        context_.measurements.rate_limited();
+        ++context_.drops[DropCause::rate_limited];
         nonces_.erase(question.nonce);
         return;
     }

@@ -35,7 +35,9 @@ public:
     void handle(const wire::Header& from, const wire::Hello& frame);
     void handle(const wire::Header& from, const wire::HelloReply& frame);
     /// Members never send Inspect, so this response is unsolicited.
-    void handle(const wire::Header&, const wire::Inspection&) { ++context_.drops.stale; }
+    void handle(const wire::Header&, const wire::Inspection&) {
+        ++context_.drops[DropCause::stale];
+    }
     void handle(const io::ClientRequests& requests);
     void handle(const consensus::RegistryChanged& effect);
     void handle(const consensus::RosterJoined& effect) { missing_.met(effect.member); }

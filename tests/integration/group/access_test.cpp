@@ -182,7 +182,7 @@ TEST_F(Access, ADatagramThatIsNoBeaconIsNotHeard) {
         }
     }
     for (int i = 0; i < 50; ++i) pass(20ms);
-    EXPECT_EQ(alone.drops().garbage, dropped);
+    EXPECT_EQ(alone.drops()[DropCause::garbage], dropped);
     EXPECT_EQ(component.events, told);
     EXPECT_TRUE(network.sent.empty());
     EXPECT_TRUE(network.knocks.empty());
@@ -196,7 +196,7 @@ TEST_F(Access, ADatagramThatIsNoBeaconIsNotHeard) {
 TEST_F(Access, AFrameWithoutAKeyComesFromNobody) {
     turn({frame(other, {}, hello(1))});
     EXPECT_EQ(count_sent<wire::HelloReply>(), 0u);
-    EXPECT_EQ(loop.drops().forged_sender, 1u);
+    EXPECT_EQ(loop.drops()[DropCause::forged_sender], 1u);
 }
 
 TEST_F(Access, LinesAreBounded) {

@@ -36,7 +36,7 @@ TEST(Appender, DropsAProposalMadeInAnotherMembersName) {
     const consensus::Command in_anothers_name = consensus::Resize{member(3), 7, 5};
     here.appender->handle_proposal(here.from(2), {7, consensus::encode(in_anothers_name)});
     EXPECT_EQ(here.length(), before);
-    EXPECT_EQ(here.context.drops.garbage, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
     here.appender->handle_proposal(here.from(3), {7, consensus::encode(in_anothers_name)});
     EXPECT_EQ(here.length(), before + 1);
 }
@@ -47,7 +47,7 @@ TEST(Appender, DropsAProposalThatIsReservedForTheLeader) {
     const consensus::Command raise = consensus::RaiseLevel{consensus::newest_level};
     here.appender->handle_proposal(here.from(2), {7, consensus::encode(raise)});
     EXPECT_EQ(here.length(), before);
-    EXPECT_EQ(here.context.drops.garbage, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
 }
 
 TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {

@@ -41,7 +41,7 @@ TEST(Access, BindsAnIdToTheFirstKeyThatUsesIt) {
     here.peers.heard(consensus::member(2), key(2), here.context.now());
     EXPECT_TRUE(here.may_speak(2, key(2)));
     EXPECT_FALSE(here.may_speak(2, key(3)));
-    EXPECT_EQ(here.context.drops.forged_sender, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::forged_sender], 1u);
     EXPECT_EQ(here.told<SecurityNotice>().size(), 1u);
     EXPECT_FALSE(here.may_speak(2, {})) << "where there are keys, nobody speaks without one";
 }

@@ -26,11 +26,11 @@ TEST(FrameGate, DropsFramesForAnotherIncarnationOrReceiver) {
     EXPECT_TRUE(here.lets_in(header, wire::Sync{}));
     header.incarnation = {9, 9};
     EXPECT_FALSE(here.lets_in(header, wire::Sync{}));
-    EXPECT_EQ(here.context.drops.other_incarnation, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::other_incarnation], 1u);
     header = here.from(2);
     header.receiver = member(3);
     EXPECT_FALSE(here.lets_in(header, wire::Sync{}));
-    EXPECT_EQ(here.context.drops.wrong_receiver, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::wrong_receiver], 1u);
 }
 
 TEST(FrameGate, AdmitsRaftFramesOnlyAfterAcceptingTheirIncarnation) {
@@ -47,14 +47,14 @@ TEST(FrameGate, AcceptsOnlyALeaveMessageFromAPeerDeclaredDead) {
     here.enter();
     here.mark_dead(2);
     EXPECT_FALSE(here.lets_in(here.from(2), wire::Sync{}));
-    EXPECT_EQ(here.context.drops.stale, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::stale], 1u);
     EXPECT_TRUE(here.lets_in(here.from(2), wire::Farewell{}));
 }
 
 TEST(FrameGate, CountsUndecodableFrames) {
     AtTheGate here;
     EXPECT_FALSE(here.gate.read(Payload("no frame at all")));
-    EXPECT_EQ(here.context.drops.garbage, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
 }
 
 }  // namespace

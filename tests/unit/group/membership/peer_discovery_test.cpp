@@ -43,7 +43,7 @@ TEST(PeerDiscovery, AcceptOnlyAReplyWithTheHellosNonce) {
     wire::HelloReply made_up = here.reply_to(hello, 2);
     ++made_up.nonce;
     EXPECT_EQ(here.introductions.answered(here.from(2), made_up), nullptr);
-    EXPECT_EQ(here.context.drops.stale, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::stale], 1u);
     const Peer* peer = here.introductions.answered(here.from(2), here.reply_to(hello, 2));
     ASSERT_NE(peer, nullptr);
     EXPECT_TRUE(peer->same_spec);

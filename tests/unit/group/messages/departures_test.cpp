@@ -51,7 +51,7 @@ TEST(LateMessages, StaleLeadersMessagesAreDroppedEvenBeforeRaftLearnsOfTheNewTer
     here.receive(2, here.known.term() + 2);
     here.receive(3, here.known.term() + 1);
     EXPECT_EQ(here.told<Message>().size(), 1U);
-    EXPECT_EQ(here.context.drops.stale_leader, 1U);
+    EXPECT_EQ(here.context.drops[DropCause::stale_leader], 1U);
 }
 
 TEST(KnownLeaders, OnlyAnotherLeaderInALaterTermReplacesALeader) {

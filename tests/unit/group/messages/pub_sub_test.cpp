@@ -92,7 +92,7 @@ TEST(PubSub, CountsAMessageWithoutATopicAsGarbage) {
     Reader here;
     EXPECT_FALSE(here.subscribe(""));
     EXPECT_EQ(here.hear("no end of a topic"), Reader::Topics{});
-    EXPECT_EQ(here.context.drops.garbage, 1u);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
 }
 
 TEST(PubSub, LimitsTheNumberOfSubscriptions) {

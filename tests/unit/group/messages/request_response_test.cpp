@@ -52,7 +52,7 @@ TEST(RequestResponse, MatchEachAnswerToItsRequest) {
     EXPECT_EQ(done[0].data.view(), "230 V");
     here.arrives(2, Address::answer, first, "late, and yet in time");
     EXPECT_EQ(here.only_error(), std::nullopt);
-    EXPECT_EQ(here.context.drops.stale, 2u);
+    EXPECT_EQ(here.context.drops[DropCause::stale], 2u);
 }
 
 TEST(RequestResponse, TimeOutWithoutAnAnswer) {
