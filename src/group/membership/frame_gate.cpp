@@ -20,11 +20,13 @@ bool is_of_a_leaderless_group(const wire::Body& body) {
                            wire::Inspection>(body);
 }
 
+/// Returns whether `body` is valid only within one incarnation, as any new kind of frame is.
 bool is_of_an_incarnation(const wire::Body& body) {
-    return base::is_one_of<wire::RaftFrame, wire::Proposals, wire::ProposalReply, wire::Sync,
-                           wire::SyncReply, wire::KeepSession, wire::SessionKept, wire::AppMessages,
-                           wire::KeepClients, wire::ClientsKept, wire::MirrorRequest,
-                           wire::MirrorBlock, wire::TopicFilter>(body);
+    return !base::is_one_of<wire::Hello, wire::HelloReply, wire::FoundingProposal,
+                            wire::FoundingAck, wire::FoundingDone, wire::JoinRequest,
+                            wire::JoinReply, wire::StateRequest, wire::StatePiece, wire::Properties,
+                            wire::Farewell, wire::Beacon, wire::OtherDeployment, wire::Inspect,
+                            wire::Inspection>(body);
 }
 
 }  // namespace
