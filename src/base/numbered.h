@@ -53,6 +53,15 @@ public:
         close_gaps();
         return taken;
     }
+    /// Removes the values for the numbers from `first` up to, and excluding, `end`.
+    void erase(std::uint64_t first, std::uint64_t end) {
+        auto place = places_.begin() + static_cast<std::ptrdiff_t>(place_of(first));
+        for (; place != places_.end() && place->number < end; ++place) {
+            held_ -= place->value ? 1 : 0;
+            place->value.reset();
+        }
+        close_gaps();
+    }
     /// Removes every value for which `wanted(value)` is true, and calls `taken(number, value)` for
     /// each in ascending order.
     template <class Wanted, class Taken>
@@ -65,7 +74,12 @@ public:
         }
         close_gaps();
     }
-    bool contains(std::uint64_t number) const { return holds(place_of(number), number); }
+    /// Returns the value for `number`, or null if there is none.
+    const Value* find(std::uint64_t number) const {
+        const std::size_t place = place_of(number);
+        return holds(place, number) ? &*places_[place].value : nullptr;
+    }
+    bool contains(std::uint64_t number) const { return find(number) != nullptr; }
     std::size_t size() const { return held_; }
     bool empty() const { return held_ == 0; }
     /// Returns the lowest number. The map must not be empty.

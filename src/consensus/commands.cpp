@@ -16,14 +16,12 @@ std::uint16_t level_needed_by(const Command& command) {
 
 Payload encode(const Command& command) {
     const auto* ordered = std::get_if<OrderedMessage>(&command);
-    return has_ordered_bytes && ordered != nullptr ? to_bytes(*ordered) : encode_by_schema(command);
+    return ordered != nullptr ? to_bytes(*ordered) : encode_by_schema(command);
 }
 
 Result<Command> decode(const Payload& bytes) {
     Command command{std::in_place_type<OrderedMessage>};
-    if (has_ordered_bytes && read_ordered_bytes(bytes, std::get<OrderedMessage>(command))) {
-        return command;
-    }
+    if (read_ordered_bytes(bytes, std::get<OrderedMessage>(command))) return command;
     return decode_by_schema(bytes);
 }
 

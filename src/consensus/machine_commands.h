@@ -51,6 +51,12 @@ struct AddressedCommand {
         if (data.size() < aligned_size(1 + length)) return std::nullopt;
         return AddressedCommand{data.substr(1, length), data.substr(aligned_size(1 + length))};
     }
+    /// Returns whether both are commands with the same `machine`, and neither is a removal.
+    static bool share_machine(std::string_view one, std::string_view other) {
+        const auto first = read(one);
+        const auto second = read(other);
+        return first && second && !first->machine.empty() && first->machine == second->machine;
+    }
 };
 
 /// A command with its source and sequence number (Replicated::submit_once()).

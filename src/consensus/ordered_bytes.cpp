@@ -1,11 +1,10 @@
 #include "consensus/ordered_bytes.h"
 
-#include <array>
+#include <algorithm>
 #include <cstring>
 
-#include "base/recycling.h"
+#include "base/check.h"
 #include "base/shared_array.h"
-#include "consensus/flat_message.h"
 
 namespace quorate::consensus {
 
@@ -29,96 +28,126 @@ constexpr Word pointer_to_bytes(std::size_t count) {
 // and the union member `ordered`.
 constexpr Word version_and_kind = 1 | 2 << 16;
 constexpr std::array<Word, 4> beginning = {pointer_to(2, 1), version_and_kind, 0, pointer_to(6, 1)};
-/// The encoded layout of the `OrderedMessage` struct in schema/log.capnp.
-struct FixedPart {
-    Word from_high;
-    Word from_low;
-    Word request;
-    std::int64_t sent_ns;
-    Word settled_below;
-    Word marks;
-    Word data;
+/// The offsets of the fields of the `OrderedMessage` struct that follows them.
+enum HeadOffset : std::uint8_t {
+    at_from_high = sizeof beginning,
+    at_from_low = at_from_high + 8,
+    at_request = at_from_low + 8,
+    at_sent_ns = at_request + 8,
+    at_settled_below = at_sent_ns + 8,
+    at_marks = at_settled_below + 8,
+    at_data = at_marks + 8,
 };
+static_assert(at_data + 8 == ordered_head_bytes);
 constexpr Word again_bit = 1;
 constexpr Word as_leader_bit = 2;
 constexpr Word for_machine_bit = 4;
 constexpr Word provisional_bit = 8;
 constexpr unsigned stamp_shift = 16;
-constexpr Word stamp_bits = ~Word{0} << stamp_shift;
+constexpr Word known_marks =
+    again_bit | as_leader_bit | for_machine_bit | provisional_bit | ~Word{0} << stamp_shift;
 
-constexpr std::size_t head_bytes = sizeof beginning + sizeof(FixedPart);
-static_assert(head_bytes == ordered_head_bytes);
+/// Returns the data of an encoded message, or nullopt unless its header's pointer describes exactly
+/// the rest of `text`.
+std::optional<std::string_view> ordered_data_in(std::string_view text) {
+    if (text.size() < ordered_head_bytes) return std::nullopt;
+    const Word pointer = base::load_le64(text.data() + at_data);
+    const std::size_t bytes = pointer >> 35;
+    if (pointer != pointer_to_bytes(bytes) || text.size() != ordered_size(bytes))
+        return std::nullopt;
+    return std::string_view(text.data() + ordered_head_bytes, bytes);
+}
+
+/// Returns whether to_bytes() writes the header at `head` for a message with a sender.
+bool is_ordered_head(const char* head) {
+    for (std::size_t i = 0; i < beginning.size(); ++i) {
+        if (base::load_le64(head + 8 * i) != beginning[i]) return false;
+    }
+    return (base::load_le64(head + at_marks) & ~known_marks) == 0 &&
+           (base::load_le64(head + at_from_high) | base::load_le64(head + at_from_low)) != 0;
+}
 
 }  // namespace
 
 void write_ordered_head(const OrderedMessage& message, char* at) {
-    const FixedPart fields{
-        message.from.high,
-        message.from.low,
-        message.request,
-        message.sent_ns,
-        message.settled_below,
-        (message.again ? again_bit : 0) | (message.as_leader ? as_leader_bit : 0) |
-            (message.for_machine ? for_machine_bit : 0) |
-            (message.provisional ? provisional_bit : 0) | message.stamp << stamp_shift,
-        pointer_to_bytes(message.data.size())};
-    std::memcpy(at, beginning.data(), sizeof beginning);
-    std::memcpy(at + sizeof beginning, &fields, sizeof fields);
+    for (std::size_t i = 0; i < beginning.size(); ++i) base::store_le64(at + 8 * i, beginning[i]);
+    base::store_le64(at + at_from_high, message.from.high);
+    base::store_le64(at + at_from_low, message.from.low);
+    base::store_le64(at + at_request, message.request);
+    base::store_le64(at + at_sent_ns, static_cast<Word>(message.sent_ns));
+    base::store_le64(at + at_settled_below, message.settled_below);
+    base::store_le64(at + at_marks, (message.again ? again_bit : 0) |
+                                        (message.as_leader ? as_leader_bit : 0) |
+                                        (message.for_machine ? for_machine_bit : 0) |
+                                        (message.provisional ? provisional_bit : 0) |
+                                        message.stamp << stamp_shift);
+    base::store_le64(at + at_data, pointer_to_bytes(message.data.size()));
 }
 
 Payload to_bytes(const OrderedMessage& message) {
-    return RunEncoder().encode(message);
-}
-
-std::size_t RunEncoder::encoded_size(std::size_t data_bytes) {
-    return words_for(head_bytes + data_bytes) * word_bytes;
-}
-
-void RunEncoder::begin(std::size_t bytes) {
-    used_ = 0;
-    capacity_ = words_for(bytes);
-    words_ = base::shared_array_for_overwrite<Word>(capacity_);
-}
-
-Payload RunEncoder::encode(const OrderedMessage& message) {
-    const std::string_view data = message.data.view();
-    const std::size_t count = words_for(head_bytes + data.size());
-    if (count > capacity_ - used_) begin(count * word_bytes);
-    Word* const first = words_.get() + used_;
-    used_ += count;
-    first[count - 1] = 0;  // zero the padding after the data
-    char* const at = reinterpret_cast<char*>(first);
-    write_ordered_head(message, at);
-    if (!data.empty()) std::memcpy(at + head_bytes, data.data(), data.size());
-    return Payload({at, count * word_bytes}, used_ == capacity_ ? std::move(words_) : words_);
+    return RunEncoder(message, ordered_size(message.data.size())).next(message.data.view());
 }
 
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
-    const std::string_view text = bytes.view();
-    if (text.size() < head_bytes ||
-        std::memcmp(text.data(), beginning.data(), sizeof beginning) != 0) {
+    const char* const head = bytes.view().data();
+    const std::optional<std::string_view> data = ordered_data_in(bytes.view());
+    if (!data || !is_ordered_head(head)) return false;
+    const Word marks = base::load_le64(head + at_marks);
+    message.from = {base::load_le64(head + at_from_high), base::load_le64(head + at_from_low)};
+    message.request = base::load_le64(head + at_request);
+    message.sent_ns = static_cast<std::int64_t>(base::load_le64(head + at_sent_ns));
+    message.stamp = marks >> stamp_shift;
+    message.data = Payload(*data, bytes.owner());
+    message.settled_below = base::load_le64(head + at_settled_below);
+    message.again = (marks & again_bit) != 0;
+    message.as_leader = (marks & as_leader_bit) != 0;
+    message.for_machine = (marks & for_machine_bit) != 0;
+    message.provisional = (marks & provisional_bit) != 0;
+    return true;
+}
+
+bool RunTail::extend(const Payload& first, const Payload& next) {
+    const char* const head = first.view().data();
+    const char* const start = head + first.size();
+    const char* const other = next.view().data();
+    if (other != start + bytes_.size() || next.owner() != first.owner()) return false;
+    const std::optional<std::string_view> first_data = ordered_data_in(first.view());
+    const std::optional<std::string_view> data = ordered_data_in(next.view());
+    if (!first_data || !data || (empty() && !is_ordered_head(head))) return false;
+    const Word request = base::load_le64(other + at_request);
+    if (request <= count_ || request - count_ - 1 != base::load_le64(head + at_request) ||
+        std::memcmp(other, head, at_request) != 0 ||
+        std::memcmp(other + at_sent_ns, head + at_sent_ns, at_data - at_sent_ns) != 0)
         return false;
-    }
-    FixedPart fields;
-    std::memcpy(&fields, text.data() + sizeof beginning, sizeof fields);
-    const std::size_t data_bytes = fields.data >> 35;
-    if (fields.data != pointer_to_bytes(data_bytes) ||
-        (fields.marks &
-         ~(again_bit | as_leader_bit | for_machine_bit | provisional_bit | stamp_bits)) != 0 ||
-        text.size() != words_for(head_bytes + data_bytes) * word_bytes) {
+    if ((base::load_le64(head + at_marks) & for_machine_bit) != 0 &&
+        !AddressedCommand::share_machine(*first_data, *data))
         return false;
-    }
-    message.from = {fields.from_high, fields.from_low};
-    message.request = fields.request;
-    message.sent_ns = fields.sent_ns;
-    message.stamp = fields.marks >> stamp_shift;
-    message.data = Payload(text.substr(head_bytes, data_bytes), bytes.owner());
-    message.settled_below = fields.settled_below;
-    message.again = (fields.marks & again_bit) != 0;
-    message.as_leader = (fields.marks & as_leader_bit) != 0;
-    message.for_machine = (fields.marks & for_machine_bit) != 0;
-    message.provisional = (fields.marks & provisional_bit) != 0;
-    return static_cast<bool>(message.from);
+    bytes_ = {start, bytes_.size() + next.size()};
+    data_bytes_ += data->size();
+    ++count_;
+    return true;
+}
+
+RunEncoder::RunEncoder(const OrderedMessage& first, std::size_t bytes)
+    : request_(first.request),
+      buffer_(base::shared_array_for_overwrite<Word>(bytes / sizeof(Word))),
+      free_(reinterpret_cast<char*>(buffer_.get())),
+      end_(free_ + bytes) {
+    write_ordered_head(first, head_.data());
+}
+
+Payload RunEncoder::next(std::string_view data) {
+    const std::size_t bytes = ordered_size(data.size());
+    QUORATE_CHECK(bytes <= static_cast<std::size_t>(end_ - free_),
+                  "a run's messages must fit into the size that was announced");
+    char* const at = std::exchange(free_, free_ + bytes);
+    base::store_le64(free_ - sizeof(Word), 0);  // the padding after the data
+    std::ranges::copy(head_, at);
+    base::store_le64(at + at_request, request_++);
+    base::store_le64(at + at_data, pointer_to_bytes(data.size()));
+    std::ranges::copy(data, at + ordered_head_bytes);
+    if (free_ == end_) return {{at, bytes}, std::move(buffer_)};
+    return {{at, bytes}, buffer_};
 }
 
 }  // namespace quorate::consensus

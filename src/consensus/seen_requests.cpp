@@ -66,7 +66,14 @@ std::optional<std::uint64_t> SeenRequests::find(MemberId member, std::uint64_t s
 }
 
 void SeenRequests::was_refused(MemberId member, std::uint64_t serial) {
-    std::prev(range_after(members_.at(member), serial))->index |= refused;
+    OfMember& session = members_.at(member);
+    if (serial < session.base) return;
+    auto range = std::prev(range_after(session, serial));
+    const Range before{range->serial, range->index, serial - range->serial};
+    const Range after{serial + 1, before.index + before.count + 1, range->count - before.count - 1};
+    *range = {serial, (before.index + before.count) | refused};
+    if (after.count > 0) range = std::prev(session.applied.insert(std::next(range), after));
+    if (before.count > 0) session.applied.insert(range, before);
 }
 
 void SeenRequests::bound(std::size_t most, const std::function<bool(MemberId)>& is_in) {

@@ -74,8 +74,7 @@ public:
     /// Returns the log index of the request as apply() would for a duplicate, 0 if `serial` is too
     /// old to check, or nullopt if the request has not been applied.
     std::optional<std::uint64_t> find(MemberId member, std::uint64_t serial) const;
-    /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
-    /// too.
+    /// Marks a recorded request as rejected, so that a duplicate is reported as rejected too.
     void was_refused(MemberId member, std::uint64_t serial);
     /// Discards members' windows until at most `most` remain. Members that are not in the group
     /// (`is_in` returns false) lose theirs first, then the other members. In both cases the least

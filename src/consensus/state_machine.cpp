@@ -31,13 +31,13 @@ StateMachine::StateMachine(Founding founding)
     for (const MemberRecord& member : roster_) begin_session(member.id);
 }
 
-Effects StateMachine::apply(std::uint64_t index, const Payload& command) {
+Effects StateMachine::apply(std::uint64_t index, const Payload& command, RunTail tail) {
     QUORATE_CHECK(index > applied_, "entries must be applied once, in index order");
-    applied_ = index;
+    applied_ = index + tail.size();
     Effects effects;
     // Most commands are ordered messages. A Command has room for any kind, and is slow to move.
-    if (OrderedMessage message; has_ordered_bytes && read_ordered_bytes(command, message)) {
-        take(index, message, effects);
+    if (OrderedMessage message; read_ordered_bytes(command, message)) {
+        take(index, message, effects, tail);
         return effects;
     }
     Result<Command> decoded = decode_by_schema(command);
@@ -49,29 +49,35 @@ Effects StateMachine::apply(std::uint64_t index, const Payload& command) {
     return effects;
 }
 
-bool StateMachine::apply_run(const OrderedRun& run) {
-    QUORATE_CHECK(run.first_index > applied_, "runs must be applied once, in index order");
-    const OrderedMessage& first = run.messages.front();
-    if (find_member(first.from) == nullptr ||
-        !seen_requests_.apply_range(
-            first.from, {first.request, run.first_index, run.messages.size()}, run.settled_below))
-        return false;
-    applied_ = run.first_index + run.messages.size() - 1;
-    return true;
-}
-
-void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& effects) {
+void StateMachine::take(std::uint64_t index, OrderedMessage& message, Effects& effects,
+                        RunTail tail) {
+    const MemberId from = message.from;
     // Proposed while its sender was in, appended after it was evicted: nobody's message any more.
-    if (find_member(command.from) == nullptr) return;
-    if (command.for_machine) return store_command(index, command, effects);
-    const auto before = seen_requests_.apply(
-        command.from, {command.request, command.settled_below, command.again}, index);
-    if (before) {
-        effects.push_back(Repeated{command.from, command.request, *before, command.again});
+    if (find_member(from) == nullptr) return;
+    const auto command =
+        message.for_machine ? AddressedCommand::read(message.data.view()) : std::nullopt;
+    if (message.for_machine && (!command || level_ < level_of_machines)) {
+        effects.push_back(Malformed{{ErrorCode::bad_argument, "invalid state machine command"}});
         return;
     }
-    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
-    effects.push_back(Ordered{index, std::move(command)});
+    const std::uint64_t last = message.request + tail.size();
+    if (!seen_requests_.apply_range(from, {message.request, index, tail.size() + 1},
+                                    std::min(message.settled_below, last))) {
+        // Any of the messages may be a duplicate, so each is checked by itself.
+        for (; !tail.empty(); ++index, ++message.request) {
+            OrderedMessage single = message;
+            take(index, single, effects);
+            message.data = Payload(tail.pop_front(), message.data.owner());
+        }
+        if (auto repeated = record_request(
+                index, from, {message.request, message.settled_below, message.again})) {
+            if (command) repeated->machine = Payload(command->machine, message.data.owner());
+            effects.push_back(std::move(*repeated));
+            return;
+        }
+    }
+    if (command) return store_commands(index, message, tail, effects);
+    effects.push_back(Ordered{index, std::move(message), tail});
 }
 
 std::optional<Repeated> StateMachine::record_request(std::uint64_t index, MemberId from,
@@ -84,33 +90,34 @@ std::optional<Repeated> StateMachine::record_request(std::uint64_t index, Member
     return std::nullopt;
 }
 
-void StateMachine::store_command(std::uint64_t index, const OrderedMessage& message,
-                                 Effects& effects) {
-    const auto command = AddressedCommand::read(message.data.view());
-    if (!command || level_ < level_of_machines) {
-        effects.push_back(Malformed{{ErrorCode::bad_argument, "invalid state machine command"}});
-        return;
+/// Stores a run of valid commands that are no duplicates.
+void StateMachine::store_commands(std::uint64_t index, const OrderedMessage& first, RunTail tail,
+                                  Effects& effects) {
+    CommandStored* stored = nullptr;  // the effect that a further success joins
+    std::string_view data = first.data.view();
+    for (std::uint64_t request = first.request;; ++request, ++index) {
+        const AddressedCommand command = *AddressedCommand::read(data);
+        std::optional<Error> error;
+        if (command.machine.empty() && level_ >= level_of_machine_versions) {
+            close_proposals_for(index, command.command, effects);
+            user_machines_.remove(index, command.command);
+        } else if (command.is_numbered() && level_ < level_of_exactly_once) {
+            error = above_level("submit_once()");
+        } else {
+            error = user_machines_.add_command(index, level_, first.from, first.sent_ns, command,
+                                               first.provisional);
+        }
+        if (error) seen_requests_.was_refused(first.from, request);
+        if (stored != nullptr && !stored->error && !error) {
+            ++stored->count;
+        } else {
+            stored = &std::get<CommandStored>(effects.emplace_back(
+                CommandStored{first.from, request, index,
+                              Payload(command.machine, first.data.owner()), std::move(error)}));
+        }
+        if (tail.empty()) return;
+        data = tail.pop_front();
     }
-    Payload name(command->machine, message.data.owner());
-    if (auto repeated = record_request(index, message.from,
-                                       {message.request, message.settled_below, message.again})) {
-        repeated->machine = std::move(name);
-        effects.push_back(std::move(*repeated));
-        return;
-    }
-    std::optional<Error> error;
-    if (command->machine.empty() && level_ >= level_of_machine_versions) {
-        close_proposals_for(index, command->command, effects);
-        user_machines_.remove(index, command->command);
-    } else if (command->is_numbered() && level_ < level_of_exactly_once) {
-        error = above_level("submit_once()");
-    } else {
-        error = user_machines_.add_command(index, level_, message.from, message.sent_ns, *command,
-                                           message.provisional);
-    }
-    if (error) seen_requests_.was_refused(message.from, message.request);
-    effects.push_back(
-        CommandStored{message.from, message.request, index, std::move(name), std::move(error)});
 }
 
 void StateMachine::take(std::uint64_t index, const ControlMachine& command, Effects& /*effects*/) {

@@ -20,7 +20,7 @@
 #include "consensus/commands.h"
 #include "consensus/epochs.h"
 #include "consensus/machines_parser.h"
-#include "consensus/ordered_run.h"
+#include "consensus/ordered_bytes.h"
 #include "consensus/seen_requests.h"
 #include "quorate/spec.h"
 #include "registry/registry.h"
@@ -158,9 +158,11 @@ struct RosterLeft {
 struct RosterMoved {
     MemberRecord member;
 };  ///< a new endpoint
+/// A run of new ordered messages, at consecutive indexes from `index` on.
 struct Ordered {
     std::uint64_t index = 0;
     OrderedMessage message;
+    RunTail tail = {};
 };
 /// A message that came again: applied before, at `index` (0: too long ago to be known).
 struct Repeated {
@@ -181,6 +183,8 @@ struct CommandStored {
     Payload machine;  ///< as in AddressedCommand
     std::optional<Error> error = {};
     PollId poll = {};  ///< set for a proposal
+    /// The number of stored commands, with consecutive numbers and indexes; 1 with an error.
+    std::size_t count = 1;
 };
 struct PollOpened {
     PollId poll;
@@ -311,11 +315,8 @@ public:
     /// Commands of members outside the roster are rejected or ignored, never fatal. So is a Join
     /// for which there is no place: at most places() members that are no observers are in the
     /// roster.
-    Effects apply(std::uint64_t index, const Payload& command);
-    /// Applies a run that is not empty, and returns true; the caller delivers its messages. Changes
-    /// nothing and returns false if one of them may be a duplicate or lack a sender; the caller
-    /// then uses apply().
-    bool apply_run(const OrderedRun& run);
+    /// The messages of `tail`, which RunTail::extend() has added to `command`, are applied too.
+    Effects apply(std::uint64_t index, const Payload& command, RunTail tail = {});
 
     const Founding& founding() const { return founding_; }
     const GroupSpec& spec() const { return founding_.spec; }
@@ -432,7 +433,7 @@ private:
     // proposals.cpp, size.cpp, retiming.cpp, registry_changes.cpp.
     void take(std::uint64_t index, const Join& command, Effects& effects);
     void take(std::uint64_t index, const Leave& command, Effects& effects);
-    void take(std::uint64_t index, OrderedMessage& command, Effects& effects);
+    void take(std::uint64_t index, OrderedMessage& message, Effects& effects, RunTail tail = {});
     void take(std::uint64_t index, OpenPoll& command, Effects& effects);
     void take(std::uint64_t index, const CastVote& command, Effects& effects);
     void take(std::uint64_t index, const ExpirePoll& command, Effects& effects);
@@ -455,7 +456,8 @@ private:
     /// instead.
     std::optional<Repeated> record_request(std::uint64_t index, MemberId from,
                                            const SeenRequests::Request& request);
-    void store_command(std::uint64_t index, const OrderedMessage& message, Effects& effects);
+    void store_commands(std::uint64_t index, const OrderedMessage& first, RunTail tail,
+                        Effects& effects);
     // proposals.cpp
     void take_proposal(std::uint64_t index, OpenPoll& command, Effects& effects);
     /// Stores the command of a proposal that closes with `result`, if the outcome is yes.

@@ -52,21 +52,24 @@ public:
 
     /// Returns the number of queued events that count against the limit. Events that must never be
     /// dropped, such as the result of a request, do not count (see must_arrive()).
-    std::size_t waiting() const { return counts_[message] + counts_[decision] + counts_[notice]; }
+    std::size_t waiting() const {
+        return counts_[message].get() + counts_[decision].get() + counts_[notice].get();
+    }
 
     /// Returns whether `event` fits within the limits. An EventsLost, which reports dropped events,
     /// fits only if the queue is not full and holds no other EventsLost.
     bool has_room_for(const Event& event) const {
         const Kind kind = kind_of(event);
         if (kind == exempt || ends_lease(event)) return true;
-        if ((kind == decision ? counts_[decision].load() : waiting()) >= limits_.events)
+        if ((kind == decision ? counts_[decision].get() : waiting()) >= limits_.events)
             return false;
-        if (kind == notice) return counts_[notice] == 0;
+        if (kind == notice) return counts_[notice].get() == 0;
         const std::size_t size = counted_bytes(event);
-        if (size == 0 || bytes_[kind] == 0) return true;
+        if (size == 0 || bytes_[kind].get() == 0) return true;
         const std::size_t share = limits_.bytes / 4 * 3;
-        if (kind == message) return bytes_[message] + bytes_[decision] + size <= share;
-        return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
+        if (kind == message) return bytes_[message].get() + bytes_[decision].get() + size <= share;
+        return std::min(bytes_[message].get(), share) + bytes_[decision].get() + size <=
+               limits_.bytes;
     }
 
     /// Charges `event` to the budget, or returns false if it does not fit.
@@ -79,32 +82,56 @@ public:
         if (kind == exempt) return true;
         if (kind != notice && !has_room_for(event)) return false;
         if (const auto* lease = std::get_if<LeaseChanged>(&event)) reported_lease_ = lease->held;
-        ++counts_[kind];
-        if (const std::size_t size = counted_bytes(event)) bytes_[kind] += size;
+        counts_[kind].add(1);
+        bytes_[kind].add(counted_bytes(event));
         return true;
     }
 
-    /// Charges a batch of `count` events of the class `decision` (see the top of this file), whose
-    /// data totals `bytes`. Returns false, and charges none, if the batch would exceed a limit.
-    bool try_add_decisions(std::size_t count, std::size_t bytes) {
-        if (counts_[decision] + count > limits_.events) return false;
+    /// Charges the messages of `run`. Returns false, and charges none, if they exceed a limit.
+    bool try_add_run(const MessageRun& run) {
+        if (counts_[decision].get() + run.messages() > limits_.events) return false;
         if (limits_.bytes > 0) {
-            if (bytes_[message] + bytes_[decision] + bytes > limits_.bytes) return false;
-            bytes_[decision] += bytes;
+            const std::size_t bytes = run.data_bytes();
+            if (bytes_[message].get() + bytes_[decision].get() + bytes > limits_.bytes)
+                return false;
+            bytes_[decision].add(bytes);
         }
-        counts_[decision] += count;
+        counts_[decision].add(run.messages());
         return true;
     }
 
     void remove(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return;
-        --counts_[kind];
-        if (const std::size_t size = counted_bytes(event)) bytes_[kind] -= size;
+        counts_[kind].remove(1);
+        bytes_[kind].remove(counted_bytes(event));
+    }
+    /// Removes one message of a run.
+    void remove_ordered(const Message& ordered) {
+        counts_[decision].remove(1);
+        if (limits_.bytes > 0) bytes_[decision].remove(ordered.data.size());
     }
 
 private:
     enum Kind : std::uint8_t { message, decision, notice, exempt };
+
+    /// The difference of two totals. Each has one writer, so no update needs a locked instruction.
+    class Level {
+    public:
+        std::size_t get() const {
+            const std::size_t removed = removed_.load(std::memory_order_acquire);
+            return added_.load(std::memory_order_acquire) - removed;
+        }
+        void add(std::size_t amount) { raise(added_, amount); }
+        void remove(std::size_t amount) { raise(removed_, amount); }
+
+    private:
+        static void raise(std::atomic<std::size_t>& total, std::size_t amount) {
+            total.store(total.load(std::memory_order_relaxed) + amount, std::memory_order_release);
+        }
+        std::atomic<std::size_t> added_ = 0;
+        std::atomic<std::size_t> removed_ = 0;
+    };
 
     static Kind kind_of(const Event& event) {
         if (must_arrive(event)) return exempt;
@@ -122,8 +149,8 @@ private:
     }
 
     const EventLimits limits_;
-    std::array<std::atomic<std::size_t>, exempt> counts_ = {};
-    std::array<std::atomic<std::size_t>, exempt> bytes_ = {};
+    std::array<Level, exempt> counts_ = {};
+    std::array<Level, exempt> bytes_ = {};
     bool reported_lease_ = false;
 };
 

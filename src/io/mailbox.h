@@ -19,6 +19,7 @@
 #include "io/clients.h"
 #include "io/lease_signals.h"
 #include "io/machine_exchange.h"
+#include "io/message_run.h"
 #include "io/registry_state.h"
 #include "io/source_start.h"
 #include "quorate/elections.h"
@@ -80,6 +81,13 @@ struct SendOrdered {
     bool starts_source = false;  ///< true if that has the number `start->sequence`
     /// Null unless the command is numbered, and its source is unknown to the submitter's replica.
     std::shared_ptr<SourceStart> start = {};
+    /// The data of the following requests, which have consecutive numbers and the same flags. They
+    /// form a run with this one (Inputs::add()).
+    base::RecyclingVector<Payload> following = {};
+    std::size_t following_bytes = 0;  ///< the sum of their consensus::ordered_size()
+
+    /// Returns the number after that of the run's last request.
+    RequestId end() const { return request + 1 + following.size(); }
 };
 /// Group::send_to_leader().
 struct SendToLeader {
@@ -292,8 +300,6 @@ inline bool must_arrive(const Event& event) {
            (disk != nullptr && disk->state == DiskState::failed);
 }
 
-using EventList = base::RecyclingVector<Event>;
-
 struct ComponentLogLine {
     LogLevel level = LogLevel::info;
     std::string text;
@@ -306,11 +312,9 @@ public:
     bool post(Event event) { return accept(event); }
     /// The same without a copy: what is taken is moved from, what is refused stays as it was.
     virtual bool accept(Event& event) = 0;
-    /// Reserves space for `count` ordered messages with `bytes` of data. Returns the list to which
-    /// the caller must append them in this loop iteration, or null if it must use accept().
-    virtual EventList* reserve_ordered(std::size_t /*count*/, std::size_t /*bytes*/) {
-        return nullptr;
-    }
+    /// Takes all events of `run`, or returns false and leaves it unchanged. The caller must then
+    /// post them one by one.
+    virtual bool accept_run(MessageRun& /*run*/) { return false; }
     /// Returns a list for VoteResult::undecided. If possible, it has the memory of an earlier one.
     virtual std::vector<std::string> spare_names() { return {}; }
     /// Returns false if `event` does not fit now (EventBudget).

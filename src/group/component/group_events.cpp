@@ -17,14 +17,11 @@ bool lease_awaits_registry(const io::LeaseSignals& signals) {
 }
 
 /// Completes the age of a message (core/message_age.h), and leaves other events unchanged.
-void complete_age(Event& event, io::Clock& clock) {
-    std::visit(
-        [&clock](auto& each) {
-            if constexpr (requires { each.age; }) {
-                if (each.received_ns != 0) each.age += clock.elapsed();
-            }
-        },
-        event);
+template <class E>
+void complete_age(E& event, io::Clock& clock) {
+    if constexpr (requires { event.age; }) {
+        if (event.received_ns != 0) event.age += clock.elapsed();
+    }
 }
 
 }  // namespace
@@ -112,6 +109,45 @@ void Group::Impl::show_life(bool waits) {
     published_.set_silent_since(waits ? base::never : clock_.monotonic());
 }
 
+template <class Deliver>
+bool Group::Impl::deliver_next(bool is_pulled, const Deliver& deliver) {
+    while (!pending_.empty()) {
+        const io::MessageRun* const run = pending_.front_run();
+        if (run != nullptr) {
+            const std::uint64_t outcome_index = run->starts_with_outcome() ? run->index() : 0;
+            if (!replicas_.empty() && replicas_.holds_back(outcome_index)) break;
+            if (deliver_from(*run, deliver)) return true;
+        } else if (!replicas_.empty() && replicas_.holds_back(pending_.front())) {
+            break;
+        } else if (const std::optional<Taken> taken = take_event(is_pulled)) {
+            deliver(taken->event(), [&] { taken->run_callback(); });
+            return true;
+        }
+    }
+    return false;
+}
+
+/// The event is a copy, because its handler may take further events and so end the run.
+template <class Deliver>
+bool Group::Impl::deliver_from(const io::MessageRun& run, const Deliver& deliver) {
+    if (run.starts_with_outcome()) {
+        const RequestDone done = run.outcome();
+        pending_.pop_from_run();
+        const std::optional<Answered> answered = take_completion(done.request, {});
+        if (!answered) return false;  // await() has reported it
+        deliver(done, [&] {
+            if (answered->completion) answered->completion(done);
+        });
+        return true;
+    }
+    Message message = run.message();
+    pending_.pop_from_run();
+    thread_->mailbox().taken_from_run(message);
+    complete_age(message, clock_);
+    deliver(message, [] {});
+    return true;
+}
+
 std::size_t Group::Impl::dispatch(std::size_t& budget) {
     if (is_defunct()) return 0;
     if (pulled_) {
@@ -131,13 +167,14 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
     handled += run_replicas(budget, pending_.empty() ? budget : half);
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
-    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !is_defunct(); --left) {
-        const std::optional<Taken> taken = take_next(false);
-        if (!taken) break;
+    const auto run_handlers = [&](const auto& event, const auto& run_callback) {
         ++handled;
         --budget;
-        taken->run_callback();
-        if (!crashed_) handlers_.run(taken->event());
+        run_callback();
+        if (!crashed_) handlers_.run(event);
+    };
+    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !is_defunct(); --left) {
+        if (!deliver_next(false, run_handlers)) break;
     }
     if (budget > 0 && replicas_.has_backlog()) handled += run_replicas(budget, budget);
     return handled;
@@ -162,11 +199,14 @@ std::optional<Event> Group::Impl::next_event() {
     }
     run_replicas();
     if (crashed_) return std::nullopt;
-    const std::optional<Taken> taken = take_next(true);
-    show_pending();
-    if (!taken) return std::nullopt;
-    taken->run_callback();
-    return taken->event();  // a copy, so that the worker's strings go back to the worker
+    std::optional<Event> next;
+    const auto keep = [&](const auto& event, const auto& run_callback) {
+        show_pending();
+        run_callback();
+        next.emplace(event);  // a copy, so that the worker's strings go back to the worker
+    };
+    if (!deliver_next(true, keep)) show_pending();
+    return next;
 }
 
 void Group::Impl::Taken::run_callback() const {
@@ -206,51 +246,47 @@ void Group::Impl::show_pending() {
     if (has_work() || published_.clients().has_newer_tree()) events_wait_.raise();
 }
 
-/// The next event, with the bookkeeping that goes with it done.
-std::optional<Group::Impl::Taken> Group::Impl::take_next(bool is_pulled) {
-    while (!pending_.empty()) {
-        if (!replicas_.empty() && replicas_.holds_back(pending_.front())) break;
-        if (std::holds_alternative<Left>(pending_.front()) && fail_outstanding()) continue;
-        Taken taken{pending_.pop(), {}, {}};
-        const Event& event = *taken.posted;
-        thread_->mailbox().taken(event);
-        complete_age(*taken.posted, clock_);
-        if (const auto* done = std::get_if<RequestDone>(&event)) {
-            if (replicas_.defers(*done)) continue;
-            if (steps_.contains(done->request)) {
-                auto& last = std::get<RequestDone>(taken.replaced.emplace(*done));
-                if (take_step(last)) continue;
-                done = &last;
-            }
-            std::optional<Answered> answered = take_completion(done->request, done->poll);
-            if (!answered) continue;  // await() has reported it
-            taken.completion = std::move(answered->completion);
-            if (auto outcome = replica_outcome(*done, answered->synced.get())) {
-                taken.replaced.emplace(std::move(*outcome));
-            }
-        } else if (const auto* result = std::get_if<VoteResult>(&event)) {
-            if (result->request != 0) taken.on_result = take_vote_callback(result->request);
-        } else if (const auto* due = std::get_if<ActionDue>(&event)) {
-            if (auto missed = thread_->mailbox().due_actions()->dispatch(*due, clock_.elapsed()))
-                taken.replaced.emplace(std::move(*missed));
-            wake_worker();  // It records the outcome.
-        } else if (const auto* lease = std::get_if<LeaseChanged>(&event)) {
-            if (!admits(*lease, is_pulled)) continue;
-        } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
-            std::lock_guard lock(mutex_);
-            last_direct_from_ = message->from;
-        } else if (const auto* to_leader = std::get_if<MessageToLeader>(&event)) {
-            std::lock_guard lock(mutex_);
-            last_direct_from_ = to_leader->from;
-        } else if (std::holds_alternative<Left>(event)) {
-            close();
-            replicas_.member_left();
-            events_wait_.release_descriptor();
-            mark_outside();
+/// Pops an event that is not part of a run, and does the bookkeeping that goes with it.
+std::optional<Group::Impl::Taken> Group::Impl::take_event(bool is_pulled) {
+    if (std::holds_alternative<Left>(pending_.front()) && fail_outstanding()) return std::nullopt;
+    Taken taken{pending_.pop(), {}, {}};
+    const Event& event = *taken.posted;
+    thread_->mailbox().taken(event);
+    std::visit([this](auto& each) { complete_age(each, clock_); }, *taken.posted);
+    if (const auto* done = std::get_if<RequestDone>(&event)) {
+        if (replicas_.defers(*done)) return std::nullopt;
+        if (steps_.contains(done->request)) {
+            auto& last = std::get<RequestDone>(taken.replaced.emplace(*done));
+            if (take_step(last)) return std::nullopt;
+            done = &last;
         }
-        return taken;
+        std::optional<Answered> answered = take_completion(done->request, done->poll);
+        if (!answered) return std::nullopt;  // await() has reported it
+        taken.completion = std::move(answered->completion);
+        if (auto outcome = replica_outcome(*done, answered->synced.get())) {
+            taken.replaced.emplace(std::move(*outcome));
+        }
+    } else if (const auto* result = std::get_if<VoteResult>(&event)) {
+        if (result->request != 0) taken.on_result = take_vote_callback(result->request);
+    } else if (const auto* due = std::get_if<ActionDue>(&event)) {
+        if (auto missed = thread_->mailbox().due_actions()->dispatch(*due, clock_.elapsed()))
+            taken.replaced.emplace(std::move(*missed));
+        wake_worker();  // It records the outcome.
+    } else if (const auto* lease = std::get_if<LeaseChanged>(&event)) {
+        if (!admits(*lease, is_pulled)) return std::nullopt;
+    } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
+        std::lock_guard lock(mutex_);
+        last_direct_from_ = message->from;
+    } else if (const auto* to_leader = std::get_if<MessageToLeader>(&event)) {
+        std::lock_guard lock(mutex_);
+        last_direct_from_ = to_leader->from;
+    } else if (std::holds_alternative<Left>(event)) {
+        close();
+        replicas_.member_left();
+        events_wait_.release_descriptor();
+        mark_outside();
     }
-    return std::nullopt;
+    return taken;
 }
 
 bool Group::Impl::admits(const LeaseChanged& event, bool is_pulled) {

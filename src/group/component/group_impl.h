@@ -61,14 +61,14 @@ public:
     }
 
     /// Runs the handler of this kind of event, if there is one.
+    template <class E>
+    void run(const E& event) const {
+        // A copy of the pointer: the handler may replace itself while it runs.
+        const auto handler = std::get<Slot<E>>(slots_);
+        if (handler && *handler) (*handler)(event);
+    }
     void run(const Event& event) const {
-        std::visit(
-            [this]<class E>(const E& value) {
-                // A copy of the pointer: the handler may replace itself while it runs.
-                const auto handler = std::get<Slot<E>>(slots_);
-                if (handler && *handler) (*handler)(value);
-            },
-            event);
+        std::visit([this](const auto& each) { run(each); }, event);
     }
 
 private:
@@ -262,8 +262,14 @@ private:
         void run_callback() const;
     };
     void collect(std::size_t enough = group::InprocMailbox::all_events);
-    /// `is_pulled` is true if the caller returns the event to the component.
-    std::optional<Taken> take_next(bool is_pulled);
+    /// Takes the next event, and calls `deliver(event, run_callback)`. Returns false if there is
+    /// none. `is_pulled` is true if the caller returns the event to the component.
+    template <class Deliver>
+    bool deliver_next(bool is_pulled, const Deliver& deliver);
+    /// These two return nothing if the component must not see the event that they have removed.
+    template <class Deliver>
+    bool deliver_from(const io::MessageRun& run, const Deliver& deliver);
+    std::optional<Taken> take_event(bool is_pulled);
     bool admits(const LeaseChanged& event, bool is_pulled);
     bool fail_outstanding();
     struct Answered {

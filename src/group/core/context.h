@@ -187,6 +187,10 @@ struct Context {
     void failed(RequestId request, Error error) {
         requests.complete(RequestDone{request, std::move(error), 0, {}});
     }
+    /// Fails the requests from `first` up to, and excluding, `end`.
+    void failed(RequestId first, RequestId end, const Error& error) {
+        for (; first != end; ++first) failed(first, error);
+    }
     void failed(RequestId request, ErrorCode code, std::string message) {
         failed(request, Error{code, std::move(message)});
     }

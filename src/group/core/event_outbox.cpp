@@ -19,6 +19,14 @@ void EventOutbox::post(Event event) {
     enqueue(std::move(event));
 }
 
+bool EventOutbox::post_run(io::MessageRun run) {
+    const std::size_t outcomes = run.outcomes();
+    run.renumber(requests_before_);
+    if (!kept_.empty() || !replay_.empty() || lost_ > 0 || !mailbox_.accept_run(run)) return false;
+    indexed_outcomes_ += outcomes;
+    return true;
+}
+
 /// Posts the outcome of a request that expects a result. A failure is also its result.
 void EventOutbox::post_opening(RequestDone done) {
     if (done.ok()) {

@@ -37,13 +37,8 @@ public:
 
     void post(Event event);
     std::vector<std::string> spare_names() { return mailbox_.spare_names(); }
-    /// Calls Mailbox::reserve_ordered(), or returns null if earlier events or losses must be posted
-    /// first.
-    io::EventList* reserve_ordered(std::size_t count, std::size_t bytes) {
-        return kept_.empty() && replay_.empty() && lost_ == 0
-                   ? mailbox_.reserve_ordered(count, bytes)
-                   : nullptr;
-    }
+    /// Posts all events of `run`, or returns false if the caller must post them one by one.
+    bool post_run(io::MessageRun run);
     /// All of these, whatever room there is. Once, before anything else of the log.
     /// The new events behind them may take `max_bytes`, unless that is 0.
     void replay(std::deque<Event> events, std::size_t max_bytes = 0);

@@ -2,7 +2,7 @@
 // it was sent, in microseconds modulo 2^48, which fits into spare bits of an ordered message.
 //
 // Only the component knows when it dispatches an event. So the worker posts the age minus its own
-// Moment::elapsed, and Group::Impl::take_next() adds the reading at the dispatch.
+// Moment::elapsed, and Group::Impl::deliver_next() adds the reading at the dispatch.
 #pragma once
 
 #include <algorithm>

@@ -21,6 +21,12 @@ public:
 
     /// Records `request`, or changes what it waits for.
     void open(RequestId request, Wait wait) { open_.add(request, wait); }
+    /// The same for the requests from `first` up to, and excluding, `end`.
+    void open(RequestId first, RequestId end, Wait wait) {
+        for (; first != end; ++first) open(first, wait);
+    }
+    /// Forgets open requests whose outcomes EventOutbox::post_run() has posted.
+    void forget_completed(RequestId first, RequestId end) { open_.erase(first, end); }
     /// Posts `done`, unless its request has completed before.
     void complete(RequestDone&& done) {
         if (open_.take(done.request)) outbox_.post(std::move(done));

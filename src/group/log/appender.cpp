@@ -112,6 +112,11 @@ void Appender::drop_queues_of_earlier_term() {
 
 /// Queues `command` for on_turn(), or returns would_block if the queue is full.
 std::optional<Error> Appender::defer(const consensus::Command& command, Payload& bytes) {
+    if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
+    return defer(bytes);
+}
+
+std::optional<Error> Appender::defer(const Payload& bytes) {
     drop_queues_of_earlier_term();
     if (early_bytes_ >= context_.options.member.uncommitted_bytes) {
         return Error{ErrorCode::would_block,
@@ -119,7 +124,6 @@ std::optional<Error> Appender::defer(const consensus::Command& command, Payload&
                          std::to_string(context_.options.member.uncommitted_bytes) +
                          "): retry shortly"};
     }
-    if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
     early_bytes_ += bytes.size();
     early_.push_back(bytes);
     return std::nullopt;
@@ -143,6 +147,11 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         if (auto refusal = adopt_level(*level)) return refusal;
     }
     return take_now(command, bytes);
+}
+
+std::optional<Error> Appender::take_following(const Payload& bytes) {
+    // The queue is empty unless take() has deferred the first message.
+    return early_.empty() ? put_in(raft::EntryKind::application, bytes) : defer(bytes);
 }
 
 std::optional<Error> Appender::take_now(consensus::Command& command, Payload& bytes) {
@@ -352,30 +361,48 @@ std::vector<wire::ProposalReply> Appender::on_turn() {
     return own_rejections;
 }
 
-void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& proposal) {
-    Result<consensus::Command> command = consensus::decode(proposal.command);
-    if (!command || proposal.command.size() > max_command_bytes ||
-        !std::visit(MayPropose{from.sender}, *command)) {
+void Appender::handle_proposals(const wire::Header& from, const wire::Proposals& frame) {
+    for (std::span<const wire::Proposal> rest = frame.each; !rest.empty();)
+        rest = rest.subspan(handle_run(from.sender, rest));
+}
+
+/// Handles the first proposal and those that continue its run, and returns their number.
+std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal> proposals) {
+    Payload bytes = proposals.front().command;
+    Result<consensus::Command> command = consensus::decode(bytes);
+    if (!command || bytes.size() > max_command_bytes || !std::visit(MayPropose{sender}, *command)) {
         ++context_.drops[DropCause::garbage];
-        return;
+        return 1;
     }
-    Payload bytes = proposal.command;
+    consensus::RunTail tail;
+    std::size_t count = 1;
+    while (count < proposals.size() && proposals[count].command.size() <= max_command_bytes &&
+           tail.extend(bytes, proposals[count].command))
+        ++count;
+    std::optional<consensus::RunEncoder> stamped;
     if (std::int64_t* const timestamp = consensus::command_timestamp_of(*command)) {
         *timestamp = context_.clock.realtime().count();
         bytes = {};
+        if (const auto* first = std::get_if<consensus::OrderedMessage>(&*command)) {
+            stamped.emplace(*first,
+                            consensus::ordered_size(first->data.size()) + tail.encoded_bytes());
+            bytes = context_.copy_budget.charged(stamped->next(first->data.view()));
+        }
     }
-    wire::ProposalReply reply;
-    reply.request = proposal.request;
-    if (!is_open()) {
-        reply.error = ErrorCode::no_leader;
-    } else if (auto error = take(*command, bytes)) {
-        reply.error = error->code;
-        if (consensus::level_needed_by(*command) != 0)
-            reply = rejection_of(proposal.request, std::move(*error));
-    } else {
-        return;
+    std::optional<Error> error =
+        is_open() ? take(*command, bytes) : Error{ErrorCode::no_leader, {}};
+    for (std::size_t i = 0; i < count; ++i) {
+        if (i > 0 && !error) {
+            error = take_following(
+                stamped ? context_.copy_budget.charged(stamped->next(tail.pop_front()))
+                        : proposals[i].command);
+        }
+        if (!error || proposals[i].request == 0) continue;
+        sender_.send_to(sender, consensus::level_needed_by(*command) != 0
+                                    ? rejection_of(proposals[i].request, *error)
+                                    : wire::ProposalReply{proposals[i].request, error->code});
     }
-    if (proposal.request != 0) sender_.send_to(from.sender, reply);
+    return count;
 }
 
 // ---- Forwarder ----

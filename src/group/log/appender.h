@@ -2,7 +2,7 @@
 // forwards it to the leader.
 //
 //   appender.take(command, bytes);        // leader: a command from this member
-//   appender.handle_proposal(from, p);  // leader: a command that a follower forwarded
+//   appender.handle_proposals(from, p);   // leader: commands that a follower forwarded
 //   appender.append(command);             // leader: an internal command, such as ExpirePoll
 //
 //   forwarder.add(request, command);      // follower: queue a command
@@ -16,6 +16,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -41,22 +42,19 @@ public:
 
     /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
-    /// Returns whether take() currently queues all commands but Join and Leave.
-    bool is_deferring() const;
 
     /// Accepts `command` for the log, or returns the reason for rejecting it. This member must be
     /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
     /// needed and stores the result there.
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
-    void handle_proposal(const wire::Header& from, const wire::Proposal& proposal);
+    /// Like take(), for the next message of a run whose first message take() has just accepted.
+    std::optional<Error> take_following(const Payload& bytes);
+    void handle_proposals(const wire::Header& from, const wire::Proposals& frame);
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice, so callers retry it until it takes effect. Does nothing while a
     /// byte-identical command of this term is unapplied, so `command` must be idempotent. On a slow
     /// link, retries would otherwise lengthen the log faster than it commits.
     void append(const consensus::Command& command);
-    /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
-    /// Only use it for a command that LogForecast may omit.
-    std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
     /// Raises the protocol level, and appends the commands that take() has queued and that need
     /// wait no longer. Sends the rejections to followers, and returns those of this member. Call it
     /// in every loop iteration.
@@ -68,7 +66,12 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
+    std::size_t handle_run(MemberId sender, std::span<const wire::Proposal> proposals);
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
+    /// Only for a command that LogForecast may omit.
+    std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
+    bool is_deferring() const;
+    std::optional<Error> defer(const Payload& bytes);
     void drop_queues_of_earlier_term();
     void prune_unapplied();
     std::optional<Error> defer(const consensus::Command& command, Payload& bytes);

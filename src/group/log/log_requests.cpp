@@ -11,10 +11,11 @@ namespace quorate::group {
 void LogSubsystem::handle(io::SendOrdered& command, const Intake& intake) {
     if (context_.options.member.role == Role::witness) {
         context_.failed(
-            command.request, ErrorCode::bad_argument,
-            command.for_machine
-                ? "a witness cannot submit commands: it stores no application data"
-                : "a witness cannot send ordered messages: it stores no application data");
+            command.request, command.end(),
+            {ErrorCode::bad_argument,
+             command.for_machine
+                 ? "a witness cannot submit commands: it stores no application data"
+                 : "a witness cannot send ordered messages: it stores no application data"});
         return;
     }
     if (command.for_machine) {
@@ -51,14 +52,21 @@ bool LogSubsystem::submit_for_client(std::uint64_t request, consensus::Command& 
 // ---- their effects ----
 
 void LogSubsystem::handle(consensus::Ordered& effect) {
-    const consensus::OrderedMessage& message = effect.message;
-    if (message.from == context_.self) {
-        proposer_.applied(RequestDone{message.request, {}, effect.index, {}});
+    const RequestId own = effect.message.from == context_.self ? effect.message.request : 0;
+    // The run ends with the last applied entry, so applied_term() is its term.
+    io::MessageRun run(message_of(std::move(effect.message), effect.index, driver_->applied_term()),
+                       effect.tail, own);
+    const std::size_t outcomes = run.outcomes();
+    const bool delivers = delivers_messages();
+    if (delivers && proposer_.awaits_first_attempts(own, outcomes) && context_.outbox.post_run(run))
+        return proposer_.forget_completed(own, outcomes);
+    for (; run.events() > 0; run.pop_front()) {
+        if (run.starts_with_outcome()) {
+            proposer_.applied(run.outcome());
+        } else if (delivers) {
+            context_.outbox.post(run.message());
+        }
     }
-    if (!delivers_messages()) return;
-    // This entry is the last applied entry, so applied_term() is its term.
-    context_.outbox.post(
-        message_of(std::move(effect.message), effect.index, driver_->applied_term()));
 }
 
 void LogSubsystem::handle(const consensus::Repeated& effect) {
@@ -83,10 +91,12 @@ void LogSubsystem::handle(const consensus::Repeated& effect) {
 
 void LogSubsystem::handle(consensus::CommandStored& effect) {
     if (effect.from != context_.self) return;
-    proposer_.applied(
-        effect.error ? RequestDone{effect.request, std::move(effect.error), 0, effect.poll}
-                     : io::tagged_outcome(effect.request, effect.index, std::move(effect.machine),
-                                          context_.self, effect.poll));
+    if (effect.error)
+        return proposer_.applied({effect.request, std::move(effect.error), 0, effect.poll});
+    for (std::size_t i = 0; i < effect.count; ++i) {
+        proposer_.applied(io::tagged_outcome(effect.request + i, effect.index + i, effect.machine,
+                                             context_.self, effect.poll));
+    }
 }
 
 void LogSubsystem::handle(const consensus::RegistryChanged& effect) {
@@ -114,24 +124,6 @@ RequestDone outcome_of(const consensus::RegistryChanged& effect) {
 bool LogSubsystem::delivers_messages() const {
     const MemberOptions& member = context_.options.member;
     return (context_.life.is_joined() || member.replay_from) && member.role != Role::witness;
-}
-
-void LogSubsystem::take_run(consensus::OrderedRun& run) {
-    const bool is_own = run.messages.front().from == context_.self;
-    const bool delivers = delivers_messages();
-    io::EventList* const reserved =
-        delivers ? context_.outbox.reserve_ordered(run.messages.size(), run.data_bytes) : nullptr;
-    const raft::Term term = driver_->applied_term();
-    raft::Index index = run.first_index;
-    for (consensus::OrderedMessage& message : run.messages) {
-        if (is_own) proposer_.applied(RequestDone{message.request, {}, index, {}});
-        if (reserved != nullptr) {
-            reserved->emplace_back(message_of(std::move(message), index, term));
-        } else if (delivers) {
-            context_.outbox.post(message_of(std::move(message), index, term));
-        }
-        ++index;
-    }
 }
 
 /// Returns the Message event for an ordered message. `term` is the term of its log entry.

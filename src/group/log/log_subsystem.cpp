@@ -26,16 +26,13 @@ LogSubsystem::LogSubsystem(const Services& services, const QuorumWatch& watch,
       machines_(machines),
       sessions_(sessions),
       steps_(std::move(steps)) {
-    steps_.take_run = [this](consensus::OrderedRun& run) { take_run(run); };
     steps_.delays_apply = [this] { return lag_->delays_apply(); };
 }
 
 // ---- frames, and the disk ----
 
 void LogSubsystem::handle(const wire::Header& from, const wire::Proposals& frame) {
-    for (const wire::Proposal& each : frame.each) {
-        if (group_.raft) appender_->handle_proposal(from, each);
-    }
+    if (group_.raft) appender_->handle_proposals(from, frame);
 }
 
 void LogSubsystem::handle(const wire::Header&, const wire::ProposalReply& frame) {

@@ -25,7 +25,7 @@ RequestDone outcome_of(const consensus::RegistryChanged& effect);
 
 class LogSubsystem final : public Subsystem {
 public:
-    /// This class sets `steps.take_run` and `steps.delays_apply` itself.
+    /// This class sets `steps.delays_apply` itself.
     LogSubsystem(const Services& services, const QuorumWatch& watch, VotingSubsystem& voting,
                  MachineSubsystem& machines, SessionSubsystem& sessions, RaftDriver::Steps steps);
 
@@ -112,7 +112,6 @@ private:
     void run() override;
     void note_leaderless(const wire::Header& from);
     bool delivers_messages() const;
-    void take_run(consensus::OrderedRun& run);
     Message message_of(consensus::OrderedMessage&& message, raft::Index index, raft::Term term);
 
     const QuorumWatch& watch_;

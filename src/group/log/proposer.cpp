@@ -21,6 +21,12 @@ Error retry_too_old() {
             "the retried request is too old: the group no longer knows whether it was applied"};
 }
 
+/// Returns the encoding of `message`, whose data `staged` has copied.
+Payload finish_staged(const consensus::OrderedMessage& message, StagedCopy& staged) {
+    consensus::write_ordered_head(message, staged.header());
+    return staged.padded();
+}
+
 }  // namespace
 
 Error original_was_rejected() {
@@ -81,60 +87,6 @@ void Proposer::ask(RequestId request, consensus::Command command, base::Nanos de
     if (error) context_.failed(request, *error);
 }
 
-std::size_t Proposer::send_run(std::span<io::Command> commands) {
-    const bool leads = group_.leads();
-    if (!consensus::has_ordered_bytes || context_.options.member.role == Role::witness ||
-        check_can_commit() ||
-        (leads && (!inside_.appender->is_open() || inside_.appender->is_deferring())))
-        return 0;
-    // The messages share one buffer. Keep it small, because the whole buffer stays allocated while
-    // the component retains any one message.
-    const std::size_t max_bytes = std::min<std::size_t>(32'000, context_.options.copied_a_turn);
-    std::size_t count = 0;
-    std::size_t bytes = 0;
-    for (const io::Command& command : commands) {
-        const auto* message = std::get_if<io::SendOrdered>(&command);
-        if (message == nullptr || message->for_machine || (message->as_leader && !leads)) break;
-        const std::size_t size = consensus::RunEncoder::encoded_size(message->data.size());
-        if (bytes + size > max_bytes ||
-            requests_.size() + count >= context_.options.member.mailbox_commands)
-            break;
-        bytes += size;
-        ++count;
-    }
-    if (count < 2) return 0;
-
-    consensus::RunEncoder encoder;
-    encoder.begin(bytes);
-    const RequestId offset = context_.outbox.requests_before();
-    const raft::Term term = group_.term();
-    const Nanos deadline = context_.now() + request_timeout;
-    consensus::OrderedMessage ordered{
-        context_.self,
-        0,
-        context_.message_time(),
-        {},
-        settled_below(offset + std::get<io::SendOrdered>(commands.front()).request)};
-    ordered.stamp = message_stamp(context_);
-    for (io::Command& command : commands.first(count)) {
-        auto& message = std::get<io::SendOrdered>(command);
-        const RequestId serial = ordered.request = offset + message.request;
-        context_.requests.open(serial, Wait::commit);
-        ordered.as_leader = message.as_leader;
-        ordered.data = std::move(message.data);
-        Payload encoded = context_.copy_budget.charged(encoder.encode(ordered));
-        if (!leads) {
-            inside_.forwarder->add(serial, encoded);
-        } else if (const auto error =
-                       inside_.appender->put_in(raft::EntryKind::application, encoded)) {
-            context_.failed(serial, *error);
-            continue;
-        }
-        requests_.add(serial, {serial, term, deadline, std::move(encoded), message.as_leader});
-    }
-    return count;
-}
-
 bool Proposer::lacks_source_start(const io::SendOrdered& message) const {
     if (!message.start || message.starts_source) return false;
     return !message.start->stored_in || message.start->stored_in != group_.incarnation();
@@ -146,29 +98,49 @@ bool Proposer::awaits_source_start(const io::SendOrdered& message) const {
     return inside_.source_starts.contains(attempt) && requests_.contains(attempt);
 }
 
-void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, StagedCopy* staged) {
-    const RequestId serial = message.request;
-    if (lacks_source_start(message)) {
+void Proposer::send_ordered(io::SendOrdered& run, base::Nanos deadline, StagedCopy* staged) {
+    RequestId serial = run.request;
+    if (lacks_source_start(run)) {
         const Error gap{ErrorCode::refused,
                         "the command was not submitted, because its new source must start with "
                         "command " +
-                            std::to_string(message.start->sequence) +
+                            std::to_string(run.start->sequence) +
                             ", which is not known to be committed: submit that command again"};
         return context_.failed(serial, check_can_commit().value_or(gap));
     }
-    consensus::OrderedMessage ordered{context_.self, serial, context_.message_time(),
-                                      std::move(message.data), settled_below(serial)};
-    ordered.as_leader = message.as_leader;
-    ordered.for_machine = message.for_machine;
-    if (!message.for_machine) ordered.stamp = message_stamp(context_);
-    if (staged != nullptr) ordered.data = staged->data();
-    const auto error = propose(
-        serial, {.component_request = serial, .deadline = deadline, .as_leader = message.as_leader},
-        std::move(ordered), staged);
-    if (error) return context_.failed(serial, *error);
-    if (!message.starts_source) return;
-    message.start->attempt = serial;
-    inside_.source_starts.emplace(serial, std::move(message.start));
+    consensus::Command command =
+        consensus::OrderedMessage{.from = context_.self,
+                                  .request = serial,
+                                  .sent_ns = context_.message_time(),
+                                  .data = staged != nullptr ? staged->data() : std::move(run.data),
+                                  .settled_below = settled_below(serial),
+                                  .as_leader = run.as_leader,
+                                  .for_machine = run.for_machine,
+                                  .stamp = run.for_machine ? 0 : message_stamp(context_)};
+    PendingRequest pending{
+        .component_request = serial, .deadline = deadline, .as_leader = run.as_leader};
+    std::optional<Error> error = prepare(serial, pending, command);
+    if (error) return context_.failed(serial, run.end(), *error);
+
+    const auto& first = std::get<consensus::OrderedMessage>(command);
+    std::optional<consensus::RunEncoder> encoder;
+    if (staged == nullptr)
+        encoder.emplace(first, consensus::ordered_size(first.data.size()) + run.following_bytes);
+    const auto encode = [&](const Payload& data) {
+        return context_.copy_budget.charged(encoder->next(data.view()));
+    };
+    error = submit(serial, pending, command,
+                   staged != nullptr ? finish_staged(first, *staged) : encode(first.data));
+    // Only the limits can reject a message once the first of its run has passed the checks.
+    for (auto data = run.following.begin(); !error && data != run.following.end(); ++data) {
+        pending.component_request = ++serial;
+        if (is_full()) error = too_many_pending();
+        if (!error) error = submit_following(serial, pending, encode(*data));
+    }
+    if (error) return context_.failed(serial, run.end(), *error);
+    if (!run.starts_source) return;
+    run.start->attempt = serial;
+    inside_.source_starts.emplace(serial, std::move(run.start));
 }
 
 /// Returns the lowest number of a request that is queued, is pending, or is kept for a retry with
@@ -331,14 +303,25 @@ void Proposer::report_earlier_attempts(RequestId serial, const PendingRequest& r
 
 std::optional<Error> Proposer::propose(RequestId serial, PendingRequest pending,
                                        consensus::Command command, StagedCopy* staged) {
+    if (auto error = prepare(serial, pending, command)) return error;
+    return submit(serial, pending, command,
+                  staged != nullptr
+                      ? finish_staged(std::get<consensus::OrderedMessage>(command), *staged)
+                      : Payload());
+}
+
+Error Proposer::too_many_pending() const {
+    return {ErrorCode::would_block, "too many pending requests (mailbox_commands is " +
+                                        std::to_string(context_.options.member.mailbox_commands) +
+                                        "): retry when some have completed"};
+}
+
+/// Completes `pending` and `command`, or returns the reason why this member cannot propose it.
+std::optional<Error> Proposer::prepare(RequestId serial, PendingRequest& pending,
+                                       consensus::Command& command) {
     if (serial != 0) {
         if (auto error = check_can_commit()) return error;
-        if (requests_.size() >= context_.options.member.mailbox_commands) {
-            return Error{ErrorCode::would_block,
-                         "too many pending requests (mailbox_commands is " +
-                             std::to_string(context_.options.member.mailbox_commands) +
-                             "): retry when some have completed"};
-        }
+        if (is_full()) return too_many_pending();
     }
     if (!group_.leader()) return no_leader();
     const bool leads = group_.leads();
@@ -355,18 +338,17 @@ std::optional<Error> Proposer::propose(RequestId serial, PendingRequest pending,
     const auto* change = std::get_if<consensus::ChangeRegistry>(&command);
     pending.has_parts = change != nullptr && !change->parts.empty();
     pending.is_retime = std::holds_alternative<consensus::Retime>(command);
-    const bool can_be_repeated = consensus::can_be_repeated(command);
     if (context_.options.member.role == Role::observer)
         mark_provisional(group_.machine->user_machines(), command);
     if (std::int64_t* const timestamp = leads ? consensus::command_timestamp_of(command) : nullptr)
         *timestamp = context_.clock.realtime().count();
-    Payload bytes;
-    if (staged != nullptr) {
-        consensus::write_ordered_head(std::get<consensus::OrderedMessage>(command),
-                                      staged->header());
-        bytes = staged->padded();
-    }
-    if (leads) {
+    return std::nullopt;
+}
+
+/// Appends or forwards a prepared command. `bytes` is its encoding, or empty.
+std::optional<Error> Proposer::submit(RequestId serial, PendingRequest pending,
+                                      consensus::Command& command, Payload bytes) {
+    if (group_.leads()) {
         if (auto error = inside_.appender->take(command, bytes)) return error;
     } else {
         if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
@@ -374,8 +356,20 @@ std::optional<Error> Proposer::propose(RequestId serial, PendingRequest pending,
         if (base::is_one_of<consensus::CastVote, consensus::CancelAction>(command))
             pending.has_copy = inside_.forwarder->send_copy_ahead(bytes);
     }
-    if (can_be_repeated) pending.command = std::move(bytes);
+    if (consensus::can_be_repeated(command)) pending.command = std::move(bytes);
     if (serial != 0) requests_.add(serial, std::move(pending));
+    return std::nullopt;
+}
+
+std::optional<Error> Proposer::submit_following(RequestId serial, PendingRequest pending,
+                                                Payload bytes) {
+    if (!group_.leads()) {
+        inside_.forwarder->add(serial, bytes);
+    } else if (auto error = inside_.appender->take_following(bytes)) {
+        return error;
+    }
+    pending.command = std::move(bytes);
+    requests_.add(serial, std::move(pending));
     return std::nullopt;
 }
 
@@ -478,6 +472,21 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
     } else {
         inside_.retries.settled(serial, std::move(done));
     }
+}
+
+bool Proposer::awaits_first_attempts(RequestId first, std::size_t count) const {
+    for (RequestId serial = first; serial < first + count; ++serial) {
+        const PendingRequest* const request = requests_.find(serial);
+        if (request == nullptr || request->component_request != serial || request->has_parts ||
+            request->is_open)
+            return false;
+    }
+    return inside_.source_starts.empty();
+}
+
+void Proposer::forget_completed(RequestId first, std::size_t count) {
+    requests_.erase(first, first + count);
+    context_.requests.forget_completed(first, first + count);
 }
 
 void Proposer::complete(RequestId serial, PendingRequest&& request, RequestDone done) {

@@ -13,7 +13,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <span>
 #include <string_view>
 
 #include "base/numbered.h"
@@ -46,9 +45,9 @@ public:
     /// be proposed. The request times out at `deadline`, or after request_timeout if that is
     /// earlier. A poll with OpenPoll::proposal stays pending while it is open, and can be retried.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
-    /// Proposes an ordered message. `staged` is null, or a copy of the message's data with
-    /// consensus::ordered_head_bytes of header space.
-    void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
+    /// Proposes a run of ordered messages. If one fails, so do those after it. `staged` is null, or
+    /// a copy of a single message's data with consensus::ordered_head_bytes of header space.
+    void send_ordered(io::SendOrdered& run, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
     /// Returns whether `message` must wait, because the first command of its new source is pending.
     /// send_ordered() refuses it unless that command is stored. The end of that wait arms
@@ -57,13 +56,6 @@ public:
     /// Returns the time before which no queued request should expire. Sources start one after the
     /// other, so each start gives the requests behind it a new timeout.
     Nanos earliest_timeout() const { return source_started_at_ + request_timeout; }
-    /// Proposes the short ordered messages at the front of `commands` as one batch, and returns how
-    /// many it has consumed. Returns 0 if fewer than two qualify; the caller must then handle the
-    /// first command alone.
-    ///
-    /// Pass the request numbers as the component assigned them. This function adds the offset that
-    /// makes them unique across restarts (EventOutbox::requests_before()).
-    std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
     /// short, and most components would only retry. `deadline` is as for ask().
@@ -108,6 +100,10 @@ public:
     /// number in the log entry, which for a retry is the original request's number. Pass true for
     /// `is_repeated` if an earlier entry had the same request number.
     void applied(RequestDone done, bool is_repeated = false);
+    /// Returns whether applied() would merely post the success of these `count` ordered messages,
+    /// under the same numbers. The caller may then post that itself, and call forget_completed().
+    bool awaits_first_attempts(RequestId first, std::size_t count) const;
+    void forget_completed(RequestId first, std::size_t count);
     /// Fails a request whose entry was skipped as too old or overtaken. A late copy of the first
     /// attempt (`is_retry` is false) does not fail a pending retry, which may still be applied.
     void too_old(RequestId serial, bool is_retry);
@@ -131,6 +127,13 @@ private:
     /// command. `staged` must be null unless `command` is an OrderedMessage.
     std::optional<Error> propose(RequestId serial, PendingRequest pending,
                                  consensus::Command command, StagedCopy* staged = nullptr);
+    std::optional<Error> prepare(RequestId serial, PendingRequest& pending,
+                                 consensus::Command& command);
+    std::optional<Error> submit(RequestId serial, PendingRequest pending,
+                                consensus::Command& command, Payload bytes);
+    std::optional<Error> submit_following(RequestId serial, PendingRequest pending, Payload bytes);
+    bool is_full() const { return requests_.size() >= context_.options.member.mailbox_commands; }
+    Error too_many_pending() const;
     Error refuse_for_level(std::uint16_t level, bool is_retry) const;
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
     void await_earlier_attempts(RequestId serial, RequestId retry);

@@ -77,7 +77,7 @@ void RaftDriver::process_output() {
     while (may_send_ > 0) {
         steps_.before_output();
         // Convert this loop iteration's remaining budget (`may_apply_`) into bytes of committed
-        // entries. A byte costs 1 if its entry is applied in a batch, and `cost_outside_runs`
+        // entries. A byte costs 1 if its entry continues a run, and `cost_outside_runs`
         // otherwise. The next entries are not known yet, so assume that they are like the last one.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
@@ -126,41 +126,25 @@ void RaftDriver::carry_out(raft::Output& output) {
     compact_log(output.committed.back().index);
 }
 
-/// Applies consecutive ordered messages as a batch (consensus::OrderedRun) where possible, and all
-/// other entries one by one.
 void RaftDriver::apply_all(const raft::Entries& entries) {
-    const bool uses_runs = entries.size() > 1 && context_.options.member.role != Role::witness;
+    const auto& probe = context_.options.probe.applied;
     for (auto next = entries.begin(); next != entries.end();) {
-        auto end = next;
-        std::size_t bytes = 0;
-        for (; uses_runs && end != entries.end() && end->kind == raft::EntryKind::application &&
-               end->term == applied_term_ && run_.extend(end->index, end->data);
-             ++end)
-            bytes += end->data.size();
-        if (end == next) {
-            apply(*end++);
-        } else if (group_.machine->apply_run(run_)) {
-            const auto& probe = context_.options.probe.applied;
-            for (; probe && next != end; ++next) probe(next->index, *next);
-            applied_index_ = last_event_index_ = group_.machine->applied();
-            note_event(applied_index_);
-            applied_bytes_ += bytes;
-            was_in_run_ = true;
-            may_apply_ -= std::min(may_apply_, bytes);
-            steps_.take_run(run_);
-        } else {
-            for (; next != end; ++next) apply(*next);
-        }
-        run_.clear();
-        next = end;
+        const raft::Entry& first = *next;
+        consensus::RunTail tail;
+        do {
+            if (probe) probe(next->index, *next);
+        } while (++next != entries.end() && next->kind == first.kind && next->term == first.term &&
+                 tail.extend(first.data, next->data));
+        apply(first, tail);
     }
 }
 
-void RaftDriver::apply(const raft::Entry& entry) {
-    if (context_.options.probe.applied) context_.options.probe.applied(entry.index, entry);
-    applied_index_ = entry.index;
-    was_in_run_ = false;
-    may_apply_ -= std::min(may_apply_, cost_outside_runs * entry.data.size());
+/// Applies `entry`, and the entries that continue its run.
+void RaftDriver::apply(const raft::Entry& entry, const consensus::RunTail& tail) {
+    applied_index_ = entry.index + tail.size();
+    was_in_run_ = !tail.empty();
+    may_apply_ -=
+        std::min(may_apply_, cost_outside_runs * entry.data.size() + tail.encoded_bytes());
     first_term_ = std::min(first_term_, group_.term());
     if (entry.term > applied_term_) {
         applied_term_ = entry.term;
@@ -171,11 +155,11 @@ void RaftDriver::apply(const raft::Entry& entry) {
     if (!command) context_.request_seat_check();
     if (entry.kind == raft::EntryKind::configuration) context_.status_changed();
     if (!codec::changes_state(entry, context_.options.member.role)) return;
-    applied_bytes_ += entry.data.size();
+    applied_bytes_ += entry.data.size() + tail.encoded_bytes();
     const std::uint16_t level = group_.machine->level();
-    for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data)) {
-        if (!is_covered_by_snapshot(effect)) last_event_index_ = entry.index;
-        if (is_reported_to_component(effect)) note_event(entry.index);
+    for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data, tail)) {
+        if (!is_covered_by_snapshot(effect)) last_event_index_ = applied_index_;
+        if (is_reported_to_component(effect)) note_event(applied_index_);
         steps_.take_effect(effect);
     }
     if (group_.machine->level() != level) context_.status_changed();

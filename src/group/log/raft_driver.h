@@ -109,8 +109,6 @@ public:
         Writes::Send send;
         /// Handles an effect of an applied entry; may move from it.
         std::function<void(consensus::Effect&)> take_effect;
-        /// Delivers the messages of an applied consensus::OrderedRun; may move from them.
-        std::function<void(consensus::OrderedRun&)> take_run;
         /// Installs a snapshot from the leader.
         std::function<void(const raft::Snapshot&)> take_state;
         /// Returns true while the committed entries must wait. May be empty.
@@ -150,12 +148,12 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
-    /// Applying an entry alone is slower than applying it in a batch (consensus::OrderedRun). So an
-    /// unbatched entry is charged this many times its size against the budget `may_apply_`.
+    /// Applying an entry alone is slower than applying it in a run (consensus::RunTail). So a
+    /// run's first entry is charged this many times its size against the budget `may_apply_`.
     static constexpr std::size_t cost_outside_runs = 4;
 
     void carry_out(raft::Output& output);
-    void apply(const raft::Entry& entry);
+    void apply(const raft::Entry& entry, const consensus::RunTail& tail);
     void apply_all(const raft::Entries& entries);
     void note_event(raft::Index index);
     void store_event_index();
@@ -170,10 +168,9 @@ private:
     Syncs& syncs_;
     const Steps steps_;
     Writes writes_{*this, steps_.send};
-    consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
-    bool was_in_run_ = false;    ///< Whether the last entry was applied in an OrderedRun.
-    bool is_delayed_ = false;    ///< The last result of Steps::delays_apply.
-    raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
+    bool was_in_run_ = false;   ///< Whether the last entry was applied with others, in a run.
+    bool is_delayed_ = false;   ///< The last result of Steps::delays_apply.
+    raft::Output used_output_;  ///< The previous output, kept to reuse its memory.
     /// The bytes of entries that this loop iteration may still apply. An entry that is applied
     /// alone counts `cost_outside_runs` times its size.
     std::size_t may_apply_ = cost_outside_runs * context_.options.applied_a_turn;

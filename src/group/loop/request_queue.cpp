@@ -16,6 +16,12 @@ RequestId request_of(const io::Command& command) {
     return std::visit([](const auto& each) { return each.request; }, command);
 }
 
+/// Returns the number after that of the command's last request.
+RequestId end_of(const io::Command& command) {
+    const auto* run = std::get_if<io::SendOrdered>(&command);
+    return run != nullptr ? run->end() : request_of(command) + 1;
+}
+
 bool wants_result(const io::Command& command) {
     if (const auto* vote = std::get_if<io::StartPoll>(&command)) return vote->wants_result;
     const auto* action = std::get_if<io::RequestAction>(&command);
@@ -73,17 +79,7 @@ Payload* unencoded_data_of(io::Command& command) {
 /// ActionWoke, which is always handled at once.
 void RequestQueue::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
-    for (std::size_t next = 0; next < commands.size();) {
-        const bool may_send_run = next + 1 < commands.size() && context_.life.was_led() &&
-                                  !context_.life.has_stopped() && !context_.life.is_leaving() &&
-                                  backlog_.empty() && early_requests_.empty() &&
-                                  !context_.copy_budget.is_spent();
-        if (const std::size_t sent =
-                may_send_run ? proposer_.send_run(commands.subspan(next)) : 0) {
-            next += sent;
-            continue;
-        }
-        io::Command& command = commands[next++];
+    for (io::Command& command : commands) {
         if (std::holds_alternative<io::ActionWoke>(command)) {
             route_(command, {});  // This is a notification, so it may overtake requests.
         } else if (!backlog_.empty() || !try_command(command)) {
@@ -127,9 +123,8 @@ void RequestQueue::stage_if_long(io::Command& command) {
     if (auto* news = std::get_if<io::Publish>(&command)) {
         stage(news->data, PubSub::header_bytes(*news));
     }
-    if (!consensus::has_ordered_bytes) return;
     if (auto* message = std::get_if<io::SendOrdered>(&command)) {
-        stage(message->data, consensus::ordered_head_bytes);
+        if (message->following.empty()) stage(message->data, consensus::ordered_head_bytes);
     } else if (const auto* again = std::get_if<io::RetryOrdered>(&command)) {
         Payload kept = proposer_.message_to_retry(again->of + context_.outbox.requests_before());
         stage(kept, consensus::ordered_head_bytes);
@@ -143,19 +138,22 @@ void RequestQueue::on_command(io::Command& command, std::unique_ptr<StagedCopy> 
         again->of += context_.outbox.requests_before();
     }
     const RequestId request = request_of(command);
+    const RequestId end = end_of(command);
     const io::Handling handling = handling_of(command);
-    context_.requests.open(request, handling.wait);
+    context_.requests.open(request, end, handling.wait);
     if (wants_result(command)) context_.outbox.expect_result(request);
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
     if (context_.life.has_stopped() || (context_.life.is_leaving() && !leaves)) {
-        context_.failed(request, ErrorCode::left, "this member has left or is leaving the group");
+        context_.failed(request, end,
+                        {ErrorCode::left, "this member has left or is leaving the group"});
         return;
     }
     if (context_.is_leaderless() && handling.needs != io::Needs::nothing) {
         context_.failed(
-            request, ErrorCode::not_coordinated,
-            "this request needs a leader, and a leaderless group (kind membership) has none: use "
-            "Kind::coordinated");
+            request, end,
+            {ErrorCode::not_coordinated,
+             "this request needs a leader, and a leaderless group (kind membership) has none: use "
+             "Kind::coordinated"});
         return;
     }
     if (std::holds_alternative<io::RequestAction>(command)) clocks_.wall().note_action(now());
@@ -170,7 +168,7 @@ void RequestQueue::on_command(io::Command& command, std::unique_ptr<StagedCopy> 
         is_deduplicated(command) &&
         std::ranges::any_of(early_requests_, is_deduplicated, &EarlyRequest::command);
     if (keeps_order || (waits && !overtakes && handling.needs == io::Needs::leader)) {
-        context_.requests.open(request, Wait::leader);
+        context_.requests.open(request, end, Wait::leader);
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }
@@ -231,7 +229,8 @@ void RequestQueue::go_on_with_requests() {
         // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(first);
         early_requests_.pop_front();
-        context_.requests.open(request_of(next.command), handling_of(next.command).wait);
+        context_.requests.open(request_of(next.command), end_of(next.command),
+                               handling_of(next.command).wait);
         route_(next.command, {next.staged.get(), next.deadline});
     }
 }

@@ -159,13 +159,12 @@ std::size_t Replicas::run(std::size_t& budget) {
     return handled;
 }
 
-bool Replicas::holds_back(const Event& event) const {
+bool Replicas::holds_back(std::uint64_t index) const {
     if (advancing_) return true;
-    const auto* done = std::get_if<RequestDone>(&event);
-    if (done == nullptr || done->index == 0) return false;
-    if (done->index > backend_.feed.view().applied && backend_.feed.has_newer_view()) return true;
-    return std::ranges::any_of(
-        replicas_, [&](const auto& replica) { return replica->is_behind(done->index); });
+    if (index == 0) return false;
+    if (index > backend_.feed.view().applied && backend_.feed.has_newer_view()) return true;
+    return std::ranges::any_of(replicas_,
+                               [&](const auto& replica) { return replica->is_behind(index); });
 }
 
 RequestDone Replicas::with_reply(const RequestDone& tagged) {

@@ -51,7 +51,12 @@ public:
     bool has_backlog() const { return !empty() && due_; }
     bool is_advancing() const { return advancing_; }
     /// Returns whether `event` must wait for another run().
-    bool holds_back(const Event& event) const;
+    bool holds_back(const Event& event) const {
+        const auto* done = std::get_if<RequestDone>(&event);
+        return holds_back(done != nullptr ? done->index : 0);
+    }
+    /// The same for an outcome with the log index `index`, or for another event if that is 0.
+    bool holds_back(std::uint64_t index) const;
     /// Returns the outcome that the user gets for an outcome with io::is_tagged().
     RequestDone with_reply(const RequestDone& tagged);
     /// Returns true, and keeps the outcome for take_deferred(), if `done` would report a failure

@@ -19,8 +19,8 @@ bool was_extracted(const Event& event) {
 
 }  // namespace
 
-EventBatch* EventBatch::make(base::RecyclingVector<Event> events) {
-    return new (base::take_block(sizeof(EventBatch))) EventBatch{std::move(events)};
+EventBatch* EventBatch::make(base::RecyclingVector<Event> events, io::MessageRun run) {
+    return new (base::take_block(sizeof(EventBatch))) EventBatch{std::move(events), std::move(run)};
 }
 
 void ReturnedBatches::add(EventBatch* batch) {
@@ -59,14 +59,14 @@ EventQueue::~EventQueue() {
 }
 
 void EventQueue::push_back(EventBatch* batch) {
-    batch->queued = batch->events.size();
+    batch->queued = batch->events.size() + batch->run.events();
     size_ += batch->queued;
     (last_ != nullptr ? last_->next : first_) = batch;
     last_ = batch;
 }
 
 void EventQueue::push_front(EventBatch* batch) {
-    batch->queued = batch->events.size();
+    batch->queued = batch->events.size() + batch->run.events();
     size_ += batch->queued;
     batch->next = std::exchange(first_, batch);
     if (last_ == nullptr) last_ = batch;
@@ -80,7 +80,8 @@ HeldEvent EventQueue::pop() {
 }
 
 bool EventQueue::ends_with_left() const {
-    return last_ != nullptr && std::holds_alternative<Left>(last_->events.back());
+    return last_ != nullptr && !last_->events.empty() &&
+           std::holds_alternative<Left>(last_->events.back());
 }
 
 std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventBatch*& searched) {
@@ -94,6 +95,7 @@ std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventB
             removed_from(*batch, searched);
             return outcome;
         }
+        if (auto outcome = batch->run.find_outcome(request)) return outcome;
         searched = batch;
     }
     return std::nullopt;
@@ -103,7 +105,8 @@ void EventQueue::removed_from(EventBatch& batch, EventBatch* previous) {
     --size_;
     ++removed_;
     if (--batch.queued > 0) {
-        while (was_extracted(batch.events[batch.position])) ++batch.position;
+        while (batch.position < batch.events.size() && was_extracted(batch.events[batch.position]))
+            ++batch.position;
         return;
     }
     (previous != nullptr ? previous->next : first_) = batch.next;

@@ -14,16 +14,18 @@
 #include <utility>
 
 #include "base/recycling.h"
+#include "io/message_run.h"
 #include "quorate/events.h"
 
 namespace quorate::group {
 
-/// The events of one iteration of the worker's loop, or the final outcomes that the component's
-/// thread creates after leaving the group. A batch is never empty.
+/// Events of one iteration of the worker's loop, or outcomes that the component's thread creates. A
+/// batch is never empty.
 struct EventBatch {
-    static EventBatch* make(base::RecyclingVector<Event> events);
+    static EventBatch* make(base::RecyclingVector<Event> events, io::MessageRun run = {});
 
     base::RecyclingVector<Event> events;
+    io::MessageRun run = {};  ///< follows `events`
     /// The next batch that the worker posted, or null. The worker sets this link only if this batch
     /// is still in the mailbox when it posts the next one. The link saves the worker a socket
     /// message (InprocMailbox::post_batch()).
@@ -94,7 +96,16 @@ public:
 
     std::size_t size() const { return size_; }
     bool empty() const { return size_ == 0; }
-    /// front() and pop() require a queue that is not empty.
+    /// Returns the run to which the next event belongs, or null. The queue must not be empty.
+    const io::MessageRun* front_run() const {
+        return first_->position == first_->events.size() ? &first_->run : nullptr;
+    }
+    /// Removes the next event of front_run(), which may end the run's life.
+    void pop_from_run() {
+        first_->run.pop_front();
+        removed_from(*first_, nullptr);
+    }
+    /// front() and pop() require that front_run() returns null.
     const Event& front() const { return first_->events[first_->position]; }
     HeldEvent pop();
     bool ends_with_left() const;
@@ -116,7 +127,8 @@ public:
     /// Removes the outcome of `request` and returns a copy of it, or nullopt if it is not queued.
     /// The function sets `searched` to the last batch known not to hold the outcome, so that a
     /// repeated call resumes after it. Set `searched` to null before the first call, and whenever
-    /// an event has been removed.
+    /// an event has been removed. An outcome in a run stays there, and the caller must skip it
+    /// later.
     std::optional<RequestDone> extract_outcome(RequestId request, EventBatch*& searched);
 
 private:

@@ -65,6 +65,7 @@ InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests,
 InprocMailbox::~InprocMailbox() {
     io::Inputs asked;
     take(asked, 0);
+    for (EventBatch* const batch : ended_batches_) published_.returned_batches().add(batch);
     {
         EventQueue unread(published_.returned_batches());
         io::Mutex unshared;
@@ -180,7 +181,7 @@ void InprocMailbox::take(io::Inputs& into, std::size_t limit) {
     std::size_t count = 0;
     for (std::size_t bytes = 0; count < most && bytes < bytes_a_turn; ++count) {
         bytes += bytes_of(next_request_->command);
-        into.commands.push_back(std::move(next_request_->command));
+        into.add(std::move(next_request_->command));
         take_ownership(into.commands.back(), next_request_->topic);
         next_request_ = next_request_ == &requests_.back() ? &requests_.front() : next_request_ + 1;
     }
@@ -205,10 +206,12 @@ bool InprocMailbox::accept(Event& event) {
     return true;
 }
 
-io::EventList* InprocMailbox::reserve_ordered(std::size_t count, std::size_t bytes) {
-    if (!budget_.try_add_decisions(count, bytes)) return nullptr;
-    if (batch_.empty()) batch_.reserve(std::max(former_batch_, count));
-    return &batch_;
+bool InprocMailbox::accept_run(io::MessageRun& run) {
+    if (!budget_.try_add_run(run)) return false;
+    decided_ += run.outcomes();
+    former_batch_ = batch_.size();
+    ended_batches_.push_back(EventBatch::make(std::exchange(batch_, {}), std::move(run)));
+    return true;
 }
 
 void InprocMailbox::post_batch(EventBatch* batch) {
@@ -227,6 +230,9 @@ void InprocMailbox::post_batch(EventBatch* batch) {
 }
 
 std::size_t InprocMailbox::flush() {
+    for (EventBatch* const batch : ended_batches_) post_batch(batch);
+    wakes_component_ |= !ended_batches_.empty();
+    ended_batches_.clear();
     if (!batch_.empty()) {
         former_batch_ = batch_.size();
         post_batch(EventBatch::make(std::exchange(batch_, {})));

@@ -67,12 +67,13 @@ public:
     static constexpr std::size_t all_events = std::numeric_limits<std::size_t>::max();
     /// An event that was collected has been handled: its place is free again.
     void taken(const Event& event);
+    void taken_from_run(const Message& message) { budget_.remove_ordered(message); }
 
     io::DueActions* due_actions() override { return &due_actions_; }
 
     // ---- the worker's side: one thread ----
     bool accept(Event& event) override;
-    io::EventList* reserve_ordered(std::size_t count, std::size_t bytes) override;
+    bool accept_run(io::MessageRun& run) override;
     bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
     std::vector<std::string> spare_names() override {
         return published_.returned_batches().take_names();
@@ -129,7 +130,7 @@ public:
     /// It sleeps no more: nobody needs to wake it. Before it looks for anything.
     void woke_up();
     /// Moves up to `limit` requests to the end of `into`, fewer where they are long, without
-    /// waiting for any.
+    /// waiting for any. Consecutive ordered messages become runs.
     void take(io::Inputs& into, std::size_t limit);
     /// Whether one that waits is not for the log, and so gains nothing from waiting for others. One
     /// that comes in the moment of a take may not be told of here.
@@ -188,7 +189,8 @@ private:
 
     // The worker's:
     alignas(apart) QueuedRequest* next_request_ = nullptr;
-    EventBatch* last_batch_ = nullptr;  ///< valid while batches_ is not 0
+    EventBatch* last_batch_ = nullptr;        ///< valid while batches_ is not 0
+    std::vector<EventBatch*> ended_batches_;  ///< each ends with a run, and waits for flush()
     base::RecyclingVector<Event> batch_;
     std::uint32_t calls_seen_ = 0;
     bool wakes_component_ = false;  ///< true if the next flush() must wake it even without events

@@ -29,6 +29,15 @@ public:
         if (taken) waiting_.push_back(std::move(event));
         return taken;
     }
+    bool accept_run(io::MessageRun& run) override {
+        if (!budget_.try_add_run(run)) return false;
+        for (; run.events() > 0; run.pop_front()) {
+            ++outputs_;
+            waiting_.push_back(run.starts_with_outcome() ? Event(run.outcome()) : run.message());
+            watch_(waiting_.back(), true);
+        }
+        return true;
+    }
     bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
     io::DueActions* due_actions() override { return &due_actions_; }
     /// Removes the oldest event, which must exist, and returns it as the component dispatches it at

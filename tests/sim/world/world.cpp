@@ -381,7 +381,10 @@ void World::turn(Process& process) {
     process.wake_at = base::never;
     io::Inputs inputs = std::exchange(process.inputs, {});
     for (const io::TransportEvent& event : inputs.arrived) network_.taken(event);
-    for (const io::Command& command : inputs.commands) referee_.given(process, command);
+    for (io::Command& command : std::exchange(inputs.commands, {})) {
+        referee_.given(process, command);
+        inputs.add(std::move(command));
+    }
     const bool something_came = !inputs.empty();
     const raft::Index applied = process.applied();
     process.loop->turn(inputs);

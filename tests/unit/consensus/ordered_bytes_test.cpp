@@ -24,9 +24,6 @@ OrderedMessage draw(std::mt19937_64& random) {
 
 class OrderedBytes : public testing::Test {
 protected:
-    void SetUp() override {
-        if (!has_ordered_bytes) GTEST_SKIP() << "numbers stand the other way round here";
-    }
     std::mt19937_64 random_{1};
 };
 
@@ -77,15 +74,70 @@ TEST_F(OrderedBytes, FallBackToCapnProtoIfTruncatedOrWithoutASender) {
     }
 }
 
-TEST(RunEncoder, SharesOneBufferAndWritesTheSameBytes) {
-    const OrderedMessage message{MemberId{1, 2}, 7, 0, Payload(std::string("abc"))};
-    RunEncoder run;
-    run.begin(2 * RunEncoder::encoded_size(3));
-    const std::vector<Payload> encoded{run.encode(message), run.encode(message),
-                                       run.encode(message)};
-    for (const Payload& each : encoded) EXPECT_EQ(each.view(), to_bytes(message).view());
-    EXPECT_EQ(encoded[0].owner(), encoded[1].owner());
-    EXPECT_NE(encoded[1].owner(), encoded[2].owner());
+/// Returns the encodings of a run that begins with the fields of `first`.
+std::vector<Payload> encode_run(const OrderedMessage& first, const std::vector<std::string>& data) {
+    std::size_t bytes = 0;
+    for (const std::string& each : data) bytes += ordered_size(each.size());
+    RunEncoder encoder(first, bytes);
+    std::vector<Payload> encoded;
+    for (const std::string& each : data) encoded.push_back(encoder.next(each));
+    return encoded;
+}
+
+TEST(RunEncoder, SharesOneBufferAndWritesTheBytesOfSingleMessages) {
+    OrderedMessage message{MemberId{1, 2}, 7, 3, {}};
+    const std::vector<std::string> data{"abc", "", "twelve bytes"};
+    const std::vector<Payload> encoded = encode_run(message, data);
+    for (std::size_t i = 0; i < data.size(); ++i, ++message.request) {
+        message.data = Payload(data[i]);
+        EXPECT_EQ(encoded[i], encode_by_schema(message));
+        EXPECT_EQ(encoded[i].owner(), encoded[0].owner());
+    }
+}
+
+TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
+    const std::vector<Payload> run = encode_run({MemberId{1, 2}, 7, 0, {}}, {"a", "", "nine byte"});
+    RunTail tail;
+    EXPECT_FALSE(tail.extend(run[0], run[2])) << "it is not the next message";
+    ASSERT_TRUE(tail.extend(run[0], run[1]));
+    ASSERT_TRUE(tail.extend(run[0], run[2]));
+    EXPECT_EQ(tail.data_bytes(), 9U);
+    EXPECT_EQ(tail.pop_front(), "");
+    EXPECT_EQ(tail.pop_front(), "nine byte");
+    EXPECT_TRUE(tail.empty());
+}
+
+TEST(RunTail, RejectsAMessageWhoseHeaderDiffersInAnyBit) {
+    const std::string data(8, 'x');
+    const std::vector<Payload> run = encode_run({MemberId{1, 2}, 7, 0, {}}, {data, data});
+    const std::size_t size = run[0].size();
+    for (std::size_t bit = 0; bit < 8 * ordered_head_bytes; ++bit) {
+        std::string text = run[0].str() + run[1].str();
+        text[size + bit / 8] = static_cast<char>(text[size + bit / 8] ^ 1 << bit % 8);
+        const Payload both(std::move(text));
+        EXPECT_FALSE(RunTail().extend({both.view().substr(0, size), both.owner()},
+                                      {both.view().substr(size), both.owner()}))
+            << bit;
+    }
+}
+
+TEST(RunTail, HoldsOnlyTheCommandsOfOneMachine) {
+    const auto addressed = [](std::string_view machine) {
+        const AddressedCommand command{machine, "command"};
+        std::string bytes(command.size(), '\0');
+        command.write(bytes.data());
+        return bytes;
+    };
+    const auto continues = [&](std::string_view first, std::string_view second) {
+        const std::vector<Payload> run =
+            encode_run({.from = {1, 2}, .request = 7, .data = {}, .for_machine = true},
+                       {addressed(first), addressed(second)});
+        return RunTail().extend(run[0], run[1]);
+    };
+    EXPECT_TRUE(continues("meter", "meter"));
+    EXPECT_FALSE(continues("meter", "valve"));
+    EXPECT_FALSE(continues("meter", "meter#")) << "a numbered command needs another level";
+    EXPECT_FALSE(continues("", "")) << "the leader checks each removal";
 }
 
 }  // namespace

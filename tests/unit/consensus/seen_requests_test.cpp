@@ -88,49 +88,87 @@ TEST(SeenRequests, FindEachRequestOfARangeAndAcceptARetryInAGap) {
     EXPECT_EQ(sessions.apply(member(1), {5, 1}, 35), 0U);
 }
 
-/// Returns mostly consecutive messages, with gaps, duplicates, retries and a sender outside the
+TEST(SeenRequests, MarksOneRequestOfARangeAsRejected) {
+    for (const std::uint64_t rejected : {5, 6, 8}) {
+        SeenRequests sessions;
+        ASSERT_FALSE(sessions.apply(member(1), {4, 1}, 10));
+        ASSERT_TRUE(sessions.apply_range(member(1), {5, 20, 4}, 1));
+        sessions.was_refused(member(1), rejected);
+        for (std::uint64_t serial = 5; serial <= 8; ++serial) {
+            EXPECT_EQ(sessions.find(member(1), serial),
+                      (15 + serial) | (serial == rejected ? SeenRequests::refused : 0));
+        }
+    }
+}
+
+/// Returns runs of messages and commands, with gaps, duplicates, retries and a sender outside the
 /// roster.
-std::vector<Payload> draw_messages(base::Random& random) {
+std::vector<Payload> draw_runs(base::Random& random) {
     std::vector<Payload> log;
-    std::uint64_t sender = 1;
-    for (std::uint64_t serial = 1000; log.size() < 2000; ++serial) {
-        if (random.one_in(15)) sender = 1 + random.below(4);
-        if (random.one_in(10)) serial = serial + random.below(9) - 5;
-        if (random.one_in(1000)) serial += SeenRequests::window;
-        OrderedMessage message{member(sender), serial, 0, Payload("x"),
-                               serial + 1 - random.below(40)};
-        message.again = random.one_in(5);
-        log.push_back(encode(message));
+    for (std::uint64_t serial = 1000; log.size() < 2000;) {
+        if (random.one_in(3)) serial = serial + random.below(9) - 5;
+        if (random.one_in(100)) serial += SeenRequests::window;
+        OrderedMessage first{
+            member(1 + random.below(4)), serial, 0, {}, serial + 5 - random.below(40)};
+        first.again = random.one_in(5);
+        first.for_machine = random.one_in(2);
+        const AddressedCommand command{random.one_in(4) ? "in valid" : "meter", "x"};
+        std::string data(command.size(), '\0');
+        command.write(data.data());
+        const std::uint64_t count = 1 + random.below(20);
+        RunEncoder encoder(first, count * ordered_size(data.size()));
+        for (std::uint64_t i = 0; i < count; ++i, ++serial) log.push_back(encoder.next(data));
     }
     return log;
 }
 
-TEST(OrderedRuns, HaveTheSameResultAsTheirEntries) {
-    base::Random random(7);
-    const std::vector<Payload> log = draw_messages(random);
-    StateMachine singly = GroupStory(3).machine;
-    StateMachine in_runs = singly;
-    std::size_t accepted = 0;
-    for (std::size_t next = 0; next < log.size();) {
-        OrderedRun run;
-        std::size_t end = next;
-        while (end < log.size() && (end == next || !random.one_in(8)) &&
-               run.extend(100 + end, log[end]))
-            ++end;
-        const bool is_applied = in_runs.apply_run(run);
-        for (; next < end; ++next) {
-            const Effects effects = singly.apply(100 + next, log[next]);
-            if (is_applied) {
-                ASSERT_TRUE(std::holds_alternative<Ordered>(effects.at(0)));
-                ++accepted;
-            } else {
-                (void)in_runs.apply(100 + next, log[next]);
-            }
+/// Returns one line for each message that `effects` report.
+std::vector<std::string> outcomes_in(const Effects& effects) {
+    std::vector<std::string> lines;
+    const auto add = [&](const char* what, const auto request, const auto index,
+                         std::size_t count) {
+        for (std::size_t i = 0; i < count; ++i)
+            lines.push_back(what + std::to_string(request + i) + "@" + std::to_string(index + i));
+    };
+    for (const Effect& effect : effects) {
+        if (const auto* run = std::get_if<Ordered>(&effect)) {
+            add("ordered ", run->message.request, run->index, run->tail.size() + 1);
+        } else if (const auto* stored = std::get_if<CommandStored>(&effect)) {
+            add(stored->error ? "rejected " : "stored ", stored->request, stored->index,
+                stored->count);
+        } else if (const auto* repeated = std::get_if<Repeated>(&effect)) {
+            add(repeated->refused ? "rejected before " : "repeated ", repeated->request,
+                repeated->index, 1);
         }
+    }
+    return lines;
+}
+
+TEST(Runs, HaveTheSameResultAsTheirEntriesWhereverTheyAreSplit) {
+    base::Random random(7);
+    const std::vector<Payload> log = draw_runs(random);
+    StateMachine singly = GroupStory(3).machine;
+    (void)singly.apply(98, encode(RaiseLevel{level_of_exactly_once}));
+    (void)singly.apply(99, encode(ControlMachine{member(1), "meter", ControlMachine::Step::open}));
+    StateMachine in_runs = singly;
+    std::size_t following = 0;
+    for (std::size_t next = 0; next < log.size();) {
+        RunTail tail;
+        std::size_t end = next + 1;
+        while (end < log.size() && !random.one_in(8) && tail.extend(log[next], log[end])) ++end;
+        following += tail.size();
+        const std::vector<std::string> outcomes =
+            outcomes_in(in_runs.apply(100 + next, log[next], tail));
+        std::vector<std::string> expected;
+        for (; next < end; ++next)
+            std::ranges::copy(outcomes_in(singly.apply(100 + next, log[next])),
+                              std::back_inserter(expected));
+        ASSERT_EQ(outcomes, expected);
         ASSERT_EQ(in_runs.serialize(), singly.serialize());
         if (random.one_in(20)) in_runs = *StateMachine::restore(in_runs.serialize());
     }
-    EXPECT_GT(accepted, log.size() / 3);
+    EXPECT_GT(following, log.size() / 2);
+    EXPECT_GT(singly.user_machines().find("meter")->commands.end(), 0U);
 }
 
 }  // namespace

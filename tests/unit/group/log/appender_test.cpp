@@ -34,10 +34,10 @@ TEST(Appender, DropsAProposalMadeInAnotherMembersName) {
     Appending here;
     const raft::Index before = here.length();
     const consensus::Command in_anothers_name = consensus::Resize{member(3), 7, 5};
-    here.appender->handle_proposal(here.from(2), {7, consensus::encode(in_anothers_name)});
+    here.appender->handle_proposals(here.from(2), {{{7, consensus::encode(in_anothers_name)}}});
     EXPECT_EQ(here.length(), before);
     EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
-    here.appender->handle_proposal(here.from(3), {7, consensus::encode(in_anothers_name)});
+    here.appender->handle_proposals(here.from(3), {{{7, consensus::encode(in_anothers_name)}}});
     EXPECT_EQ(here.length(), before + 1);
 }
 
@@ -45,7 +45,7 @@ TEST(Appender, DropsAProposalThatIsReservedForTheLeader) {
     Appending here;
     const raft::Index before = here.length();
     const consensus::Command raise = consensus::RaiseLevel{consensus::newest_level};
-    here.appender->handle_proposal(here.from(2), {7, consensus::encode(raise)});
+    here.appender->handle_proposals(here.from(2), {{{7, consensus::encode(raise)}}});
     EXPECT_EQ(here.length(), before);
     EXPECT_EQ(here.context.drops[DropCause::garbage], 1u);
 }
@@ -54,7 +54,7 @@ TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
     Appending here;
     const consensus::ChangeRegistry change{
         .from = member(2), .request = 1, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
-    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
+    here.appender->handle_proposals(here.from(2), {{{1, consensus::encode(change)}}});
     const auto appended = std::get<consensus::ChangeRegistry>(here.last());
     EXPECT_EQ(appended.now_ms, here.context.realtime_ms());
     EXPECT_NE(appended.now_ms, 7);
@@ -65,8 +65,8 @@ TEST(Appender, DefersCommandsUntilEveryPresentMemberHasAnnouncedTheBaseLevel) {
     here.context.options.level = consensus::newest_level;
     here.peers.heard_replica(member(2), here.context.now());  // Member 3 is absent.
     const raft::Index before = here.length();
-    here.appender->handle_proposal(here.from(2),
-                                   {7, consensus::encode(consensus::Resize{member(2), 7, 5})});
+    here.appender->handle_proposals(here.from(2),
+                                    {{{7, consensus::encode(consensus::Resize{member(2), 7, 5})}}});
     here.appender->on_turn();
     EXPECT_EQ(here.length(), before);
     EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
@@ -115,11 +115,11 @@ TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
                              .timeout = 1s};
     open.action = consensus::ActionTerms{here.context.now() - 1s, 1ms, 1ms,
                                          here.context.options.member.clock};
-    here.appender->handle_proposal(here.from(2), {1, consensus::encode(open)});
+    here.appender->handle_proposals(here.from(2), {{{1, consensus::encode(open)}}});
     here.appender->on_turn();
     EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
-    here.appender->handle_proposal(here.from(3),
-                                   {7, consensus::encode(consensus::Resize{member(3), 7, 5})});
+    here.appender->handle_proposals(here.from(3),
+                                    {{{7, consensus::encode(consensus::Resize{member(3), 7, 5})}}});
     EXPECT_EQ(here.length(), before + 1) << "other commands do not wait";
 
     here.clocks.wall().pending_until = base::long_ago;

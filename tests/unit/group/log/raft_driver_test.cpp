@@ -34,12 +34,10 @@ struct Replicating : AmongOthers {
                 .take_effect =
                     [this](const consensus::Effect& effect) {
                         const auto* ordered = std::get_if<consensus::Ordered>(&effect);
-                        if (ordered != nullptr) heard.push_back(ordered->message.data.str());
-                    },
-                .take_run =
-                    [this](const consensus::OrderedRun& run) {
-                        for (const auto& message : run.messages)
-                            heard.push_back(message.data.str());
+                        if (ordered == nullptr) return;
+                        heard.push_back(ordered->message.data.str());
+                        for (consensus::RunTail tail = ordered->tail; !tail.empty();)
+                            heard.emplace_back(tail.pop_front());
                     },
                 .take_state = [](const raft::Snapshot&) { FAIL() << "none was given"; }});
     }
