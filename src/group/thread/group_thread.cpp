@@ -102,6 +102,7 @@ public:
                                               shared.beacons.connect(options));
         if (!opened) return opened.error();
         transport_ = std::move(*opened);
+        transport_->wake_on(mailbox_.wake().get());
         // A smaller group has no quorum without this member, so an error serves the operator better
         // than an endless wait.
         options.member.auto_repair &=
@@ -223,9 +224,8 @@ private:
 
     /// For something to do, until `deadline` at most; and for others, where they would get nothing.
     void wait(base::Nanos deadline) {
-        const int wake[] = {mailbox_.wake().get()};
         const base::Nanos before = transport_->slept();
-        transport_->wait(std::max(deadline - read_monotonic(), base::Nanos(0)), wake);
+        transport_->wait(std::max(deadline - read_monotonic(), base::Nanos(0)));
         if (!throttle_) return;
         const base::Nanos now = read_monotonic();
         const auto end = throttle_->end(now, transport_->slept() - before);

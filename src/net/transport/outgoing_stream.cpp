@@ -74,6 +74,7 @@ Fd OutgoingStream::release_socket() {
 /// Closes the connection but keeps the queue. A partly sent frame is resent in full over the next
 /// connection.
 void OutgoingStream::hang_up() {
+    watch_.reset();
     socket_ = Fd();
     state_ = State::disconnected;
     due_ = base::never;
@@ -88,6 +89,11 @@ void OutgoingStream::hang_up() {
 short OutgoingStream::events() const {
     if (state_ == State::dialling) return POLLOUT;
     return static_cast<short>(paused_ ? POLLIN | POLLOUT : POLLIN);
+}
+
+void OutgoingStream::watch(Poller& poller, std::uint64_t id) {
+    if (watch_) return watch_->set(events());
+    if (socket_) watch_ = std::make_unique<Poller::Watch>(poller, socket_.get(), events(), id);
 }
 
 OutgoingStream::StreamEvent OutgoingStream::give_up(StreamEvent news) {

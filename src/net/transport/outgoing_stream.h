@@ -8,9 +8,9 @@
 //
 //   stream.push(frame);
 //   stream.dial(address, std::make_unique<NullMechanism>(true), now);
-//   fds.push_back({stream.socket(), stream.events(), 0});
-//   const auto news = stream.advance(revents, now);         // after poll(), and at due()
-//   stream.write(most);                                   // before each poll()
+//   stream.write(most);                                      // before each wait
+//   stream.watch(poller, id);                                // likewise, after write()
+//   const auto news = stream.advance(stream.ready(), now);   // after the wait, and at due()
 //
 // Not thread-safe. No call blocks.
 #pragma once
@@ -26,6 +26,7 @@
 #include "io/transport.h"
 #include "net/addresses/address.h"
 #include "net/addresses/assigned_addresses.h"
+#include "net/transport/poller.h"
 #include "net/transport/zmtp.h"
 #include "quorate/events.h"
 
@@ -88,6 +89,10 @@ public:
 
     int socket() const { return socket_.get(); }
     short events() const;
+    /// Makes `poller` wait for events() on the current connection, if there is one.
+    void watch(Poller& poller, std::uint64_t id);
+    /// Returns the events that the last wait of that poller found.
+    short ready() const { return watch_ ? watch_->ready() : short{0}; }
     /// Returns the deadline for the pending connect, handshake or close, or base::never if none is
     /// pending.
     base::Nanos due() const { return due_; }
@@ -116,6 +121,7 @@ private:
     void record_send(ssize_t sent, std::size_t of, std::size_t& most);
 
     Fd socket_;
+    std::unique_ptr<Poller::Watch> watch_;  ///< on socket_, and therefore declared after it
     State state_ = State::disconnected;
     base::Nanos due_ = base::never;
     std::optional<zmtp::Handshake> handshake_;  ///< the handshake of the current connection

@@ -1,13 +1,10 @@
 #include "net/transport/poller.h"
 
 #include <sched.h>
-#include <sys/epoll.h>
 #include <sys/timerfd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstdint>
+#include <utility>
 
 #include "io/monotonic_clock.h"
 #include "io/real_time_policy.h"
@@ -19,97 +16,121 @@ namespace {
 
 /// The longest single wait. The caller reaches a later deadline by waiting repeatedly.
 constexpr base::Nanos longest_sleep = std::chrono::hours(1);
-/// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
-/// returns those first.
-constexpr int most_ready = 256;
 /// Avoids a system call for a tiny change: an armed timer is reset only if the new deadline is
 /// earlier than the timer's expiry by more than this.
 constexpr base::Nanos timer_tolerance = std::chrono::microseconds(10);
-constexpr std::uint32_t timer_index = UINT32_MAX;
 
-static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
+static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT && POLLERR == EPOLLERR &&
+              POLLHUP == EPOLLHUP);
 
 }  // namespace
 
-std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
-    follow(fds);
-    timeout = std::clamp(timeout, base::Nanos(0), longest_sleep);
-    // epoll_wait() counts whole milliseconds, so a timeout below 1 ms needs the timer or ppoll().
-    const bool is_fraction = timeout > base::Nanos(0) && timeout < std::chrono::milliseconds(1);
-    const timespec limit = io::to_timespec(timeout);
-    const base::Nanos begun = io::read_monotonic();
-    const int ready = epoll_ && (timer_ || !is_fraction)
-                          ? wait_by_epoll(fds, begun, timeout)
-                          : ppoll(fds.data(), fds.size(), &limit, nullptr);
-    const bool failed = ready < 0 && errno != EINTR;
-    const base::Nanos took = io::read_monotonic() - begun;
-    slept_ += took;
-    if (failed || took >= short_wait) reset();
-    return static_cast<std::size_t>(std::max(ready, 0));
+Poller::Watch::Watch(Poller& poller, int fd, short events, std::uint64_t id)
+    : poller_(poller), fd_(fd), id_(id) {
+    poller_.events_.emplace_back();
+    poller_.ready_ids_.reserve(poller_.events_.capacity());
+    set(events);
 }
 
-// Discard the epoll set instead of updating it, because a closed descriptor cannot be removed from
-// a set. If a newly forked child still holds a copy of the socket, the stale entry would remain
-// until the child closes that copy.
-void Poller::reset() {
-    short_waits_ = 0;
-    epoll_ = {};
-    timer_ = {};
-    timer_at_ = base::never;
+Poller::Watch::~Watch() {
+    set(0);
+    poller_.events_.pop_back();
 }
 
-void Poller::follow(std::span<const pollfd> fds) {
-    const bool is_same = std::equal(
-        fds.begin(), fds.end(), list_.begin(), list_.end(),
-        [](const pollfd& each, int fd) { return each.fd == fd && each.events == POLLIN; });
-    if (!is_same) {
-        reset();
-        list_.clear();
-        for (const pollfd& each : fds) list_.push_back(each.fd);
-    } else if (!epoll_ && ++short_waits_ >= busy_waits) {
-        open_epoll();
+void Poller::Watch::change(short events) {
+    const bool is_listed =
+        std::exchange(events_, events) != 0 && std::erase(poller_.unlisted_, this) == 0;
+    epoll_event event{static_cast<std::uint16_t>(events), {this}};
+    const int epoll = poller_.epoll_.get();
+    if (is_listed) {
+        epoll_ctl(epoll, events == 0 ? EPOLL_CTL_DEL : EPOLL_CTL_MOD, fd_, &event);
+    } else if (events != 0 && epoll_ctl(epoll, EPOLL_CTL_ADD, fd_, &event) != 0) {
+        poller_.unlisted_.push_back(this);
     }
 }
 
-/// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
-void Poller::open_epoll() {
-    epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
-    // Do not use a timerfd on a real-time thread, because it could fire late. Under PREEMPT_RT, its
-    // expiry is handled by a kernel thread that real-time load can starve.
-    if (io::scheduling_policy() == SCHED_OTHER)
-        timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
-    const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {
-        epoll_event event{};
-        event.events = events;
-        event.data.u32 = index;
-        return epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
-    };
-    if (!epoll_ || (timer_ && !add(timer_.get(), EPOLLIN | EPOLLET, timer_index))) return reset();
-    for (std::uint32_t i = 0; i < list_.size(); ++i) {
-        if (list_[i] >= 0 && !add(list_[i], EPOLLIN, i)) return reset();
-    }
+Poller::Poller() : timer_([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); }) {
+    epoll_event event{EPOLLIN | EPOLLET, {nullptr}};
+    if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, timer_.get(), &event) != 0) timer_ = {};
 }
 
-int Poller::wait_by_epoll(std::span<pollfd> fds, base::Nanos now, base::Nanos timeout) {
-    const bool uses_timer = timer_ && timeout > base::Nanos(0) && timeout < short_wait;
-    if (uses_timer && (now + timeout + timer_tolerance < timer_at_ || timer_at_ <= now)) {
-        timer_at_ = now + timeout;
-        const itimerspec expiry{{}, io::to_timespec(timeout)};
-        if (timerfd_settime(timer_.get(), 0, &expiry, nullptr) != 0) return -1;
-    }
-    std::array<epoll_event, most_ready> events;
+std::size_t Poller::wait(base::Nanos now, base::Nanos deadline, std::span<const pollfd> others) {
+    ++waits_;
+    ready_ids_.clear();
+    if (deadline > now) now = io::read_monotonic();
+    const base::Nanos timeout = std::clamp(deadline, now, now + longest_sleep) - now;
+    const bool sleeps = timeout > base::Nanos(0);
     const auto whole_ms = static_cast<int>(timeout / std::chrono::milliseconds(1));
-    int ready = epoll_wait(epoll_.get(), events.data(), most_ready, uses_timer ? -1 : whole_ms);
-    for (const epoll_event& event :
-         std::span(events).first(static_cast<std::size_t>(std::max(ready, 0)))) {
-        if (event.data.u32 == timer_index) {
+    const bool set_suffices =
+        epoll_ && others.empty() && unlisted_.empty() && (is_busy() || !sleeps);
+    std::size_t ready_others = 0;
+    if (set_suffices && sleeps && timeout < short_wait && arm_timer(now, timeout)) {
+        read_set(-1);
+    } else if (set_suffices && (whole_ms > 0 || !sleeps)) {
+        read_set(whole_ms);
+    } else {
+        ready_others = wait_by_ppoll(timeout, others);
+    }
+    woke_at_ = io::read_monotonic();
+    if (sleeps) slept_ += woke_at_ - now;
+    if (woke_at_ - now >= short_wait) {
+        short_waits_ = 0;
+    } else if (!is_busy() && ++short_waits_ == busy_waits) {
+        // A timerfd could wake a real-time thread late. Under PREEMPT_RT, its expiry is handled by
+        // a
+        // kernel thread that real-time load can starve.
+        may_use_timer_ = timer_ && io::scheduling_policy() == SCHED_OTHER;
+    }
+    return ready_ids_.size() + ready_others;
+}
+
+/// Returns the number of `others` that are ready.
+std::size_t Poller::wait_by_ppoll(base::Nanos timeout, std::span<const pollfd> others) {
+    polled_.assign(others.begin(), others.end());
+    for (const Watch* each : unlisted_) polled_.push_back({each->fd_, each->events_, 0});
+    polled_.push_back({epoll_.get(), POLLIN, 0});
+    const timespec limit = io::to_timespec(timeout);
+    if (ppoll(polled_.data(), polled_.size(), &limit, nullptr) <= 0) return 0;
+    if (polled_.back().revents != 0) read_set(0);
+    for (std::size_t i = 0; i < unlisted_.size(); ++i) {
+        if (const short found = polled_[others.size() + i].revents) report(*unlisted_[i], found);
+    }
+    return static_cast<std::size_t>(
+        std::ranges::count_if(std::span(polled_).first(others.size()),
+                              [](const pollfd& each) { return each.revents != 0; }));
+}
+
+void Poller::read_set(int timeout_ms) {
+    const auto read = [this](int ms) {
+        return epoll_wait(epoll_.get(), events_.data(), static_cast<int>(events_.size()), ms);
+    };
+    int count = read(timeout_ms);
+    // Unlike ppoll(), the call fails after SIGSTOP and SIGCONT. The caller must see the frames that
+    // arrived during the stop before it acts on its timeouts.
+    if (count < 0) count = std::max(read(0), 0);
+    for (const epoll_event& event : std::span(events_).first(static_cast<std::size_t>(count))) {
+        if (event.data.ptr == nullptr) {
             timer_at_ = base::never;
-            --ready;
         } else {
-            fds[event.data.u32].revents = static_cast<short>(event.events);
+            report(*static_cast<Watch*>(event.data.ptr), static_cast<short>(event.events));
         }
     }
-    return ready;
+}
+
+void Poller::report(Watch& watch, short events) {
+    watch.found_ = events;
+    watch.found_in_ = waits_;
+    ready_ids_.push_back(watch.id_);
+}
+
+/// Returns true if the timer will fire within `timeout`.
+bool Poller::arm_timer(base::Nanos now, base::Nanos timeout) {
+    if (!may_use_timer_) return false;
+    if (now < timer_at_ && timer_at_ <= now + timeout + timer_tolerance) return true;
+    const itimerspec expiry{{}, io::to_timespec(timeout)};
+    if (timerfd_settime(timer_.get(), 0, &expiry, nullptr) != 0) return false;
+    timer_at_ = now + timeout;
+    return true;
 }
 
 }  // namespace quorate::net

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "io/monotonic_clock.h"
 #include "net/addresses/listening.h"
 #include "net/datagram/control_frames.h"
 #include "net/security/null_mechanism.h"
@@ -76,6 +75,8 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
     frame_bytes_ = frame_bytes + (curve == nullptr ? 0 : sealing_bytes);
     if (curve != nullptr) keys_ = curve->ring().keys();
     scratch_.resize(scratch_bytes);
+    listener_watch_.emplace(poller_, listener(), POLLIN);
+    wakeup_watch_.emplace(poller_, share_ ? share_->wakeup() : -1, POLLIN);
     return Done{};
 }
 
@@ -98,20 +99,21 @@ std::string StreamInbox::source_of(io::ConnectionId connection) const {
     return {};
 }
 
-void StreamInbox::add_to(std::vector<pollfd>& fds, base::Nanos now) {
-    first_place_ = fds.size();
-    fds.push_back({now >= accept_at_ ? listener() : -1, POLLIN, 0});
-    fds.push_back({share_ ? share_->wakeup() : -1, POLLIN, 0});
-    for (const Connection& each : connections_) {
-        fds.push_back({each.waits ? -1 : each.stream.socket(), POLLIN, 0});
-    }
+/// Returns null if there is no such connection.
+StreamInbox::Connection* StreamInbox::find(io::ConnectionId id) {
+    const auto found = std::ranges::lower_bound(
+        connections_, id, {}, [](const Connection& each) { return each.stream.id(); });
+    return found != connections_.end() && found->stream.id() == id ? &*found : nullptr;
 }
 
-std::size_t StreamInbox::place_of_next() const {
-    const auto found =
-        std::find_if(connections_.begin(), connections_.end(),
-                     [this](const Connection& each) { return each.stream.id() == next_; });
-    return found == connections_.end() ? 0 : static_cast<std::size_t>(found - connections_.begin());
+StreamInbox::Connection& StreamInbox::adopt(Connection connection) {
+    connection.watch = std::make_unique<Poller::Watch>(poller_, connection.stream.socket(), POLLIN,
+                                                       connection.stream.id());
+    return connections_.emplace_back(std::move(connection));
+}
+
+void StreamInbox::schedule(Connection& connection) {
+    if (!std::exchange(connection.is_due, true)) due_.push_back(connection.stream.id());
 }
 
 bool StreamInbox::holds_too_much() const {
@@ -122,9 +124,13 @@ bool StreamInbox::holds_too_much() const {
 /// that need the least additional memory may finish. At least one connection is always read, so the
 /// inbox makes progress.
 void StreamInbox::share_memory(base::Nanos now) {
+    const bool scarce = holds_too_much();
+    if (!std::exchange(was_scarce_, scarce) && !scarce) {
+        shared_at_ = now;
+        return;
+    }
     std::vector<Connection*> growing;
     bool anyone_is_read = false;
-    const bool scarce = holds_too_much();
     for (Connection& each : connections_) {
         each.waits = false;
         if (!scarce || each.stream.held() == 0) continue;
@@ -142,53 +148,61 @@ void StreamInbox::share_memory(base::Nanos now) {
         anyone_is_read = true;
     }
     if (growing.empty() || !growing.front()->waits) shared_at_ = now;
+    for (Connection& each : connections_) each.watch->set(each.waits ? 0 : POLLIN);
 }
 
-void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
-                          std::vector<io::TransportEvent>& out) {
-    has_more_ = false;
+void StreamInbox::collect(std::size_t max, std::vector<io::TransportEvent>& out) {
+    const base::Nanos now = poller_.woke_at();
     closed_.clear();
-    // There are no poll results if add_to() has not been called since the last collect().
-    if (first_place_ >= polled.size()) return;
-    const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
-    const std::size_t first = place_of_next();
+    const auto left_over = std::ssize(due_);
+    for (const std::uint64_t id : poller_.ready_ids()) {
+        if (Connection* const ready = find(id)) schedule(*ready);
+    }
+    // Read a peer's former connection before the one that replaces it.
+    std::sort(due_.begin() + left_over, due_.end());
+    if (!due_.empty()) read_due(max, out);
+    if (wakeup_watch_->ready() != 0) take_passed(out);
+    if (curve_ != nullptr && curve_->ring().generation() != generation_) close_revoked(out);
+    if (now >= stall_check_at_) close_stalled(now, out);
+    share_memory(now);
+    if (now >= accept_at_) accept_at_ = base::never;
+    if (listener_watch_->ready() != 0) accept_all(now, out);
+    listener_watch_->set(accept_at_ == base::never ? POLLIN : 0);
+}
+
+void StreamInbox::read_due(std::size_t max, std::vector<io::TransportEvent>& out) {
     IncomingStream::ReadBudget budget{max, stream_bytes_per_turn, frame_bytes_, dropped_};
     const bool scarce = holds_too_much();
     std::size_t openings = openings_per_turn;
     std::vector<io::ConnectionId> over;
-    next_ = 0;
-    for (std::size_t i = 0; i < connections_.size(); ++i) {
-        const std::size_t at = (first + i) % connections_.size();
-        Connection& each = connections_[at];
-        if (ready[at].revents == 0 && !each.stream.has_more()) continue;
-        const bool opens = !each.stream.opened();
+    reading_.swap(due_);
+    due_.clear();
+    for (const io::ConnectionId id : reading_) {
+        Connection* const each = find(id);
+        if (each == nullptr) continue;
+        each->is_due = false;
+        if (each->waits) continue;
+        const bool opens = !each->stream.opened();
         if (budget.used_up() || (opens && openings == 0)) {
-            // Start with this connection next time, so that a busy peer cannot starve the others.
-            if (next_ == 0) next_ = each.stream.id();
-        } else {
-            if (opens) --openings;
-            const std::size_t held = each.stream.held();
-            const bool goes_on =
-                scarce ? read_little(each, budget, out) : read(each, scratch_, budget, out);
-            if (!goes_on) {
-                over.push_back(each.stream.id());
-                continue;
-            }
-            held_ += each.stream.held() - held;
-            // Memory has just become scarce. Stop reading until share_memory() has decided what to
-            // pause.
-            if (!scarce && holds_too_much()) budget.bytes = 0;
+            schedule(*each);  // It goes first next time, so that a busy peer cannot starve it.
+            continue;
         }
-        has_more_ |= each.stream.has_more();
+        if (opens) --openings;
+        const std::size_t held = each->stream.held();
+        if (!(scarce ? read_little(*each, budget, out) : read(*each, scratch_, budget, out))) {
+            over.push_back(id);
+            continue;
+        }
+        held_ += each->stream.held() - held;
+        // Memory has just become scarce. Stop reading until share_memory() has decided what to
+        // pause.
+        if (!scarce && holds_too_much()) budget.bytes = 0;
     }
     close(over, out);
-    if (polled[first_place_ + wakeup_place].revents != 0) take_passed(out);
-    if (curve_ != nullptr && curve_->ring().generation() != generation_) close_revoked(out);
-    const base::Nanos now = io::read_monotonic();
-    if (now >= stall_check_at_) close_stalled(now, out);
-    share_memory(now);
-    if (polled[first_place_ + listener_place].revents != 0) accept_all(now, out);
-    first_place_ = polled.size();
+    for (const io::ConnectionId id : reading_) {
+        if (Connection* const each = find(id); each != nullptr && each->stream.has_more())
+            schedule(*each);
+    }
 }
 
 void StreamInbox::close(const std::vector<io::ConnectionId>& over,
@@ -250,6 +264,7 @@ bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t firs
     std::vector<io::FrameArrived> frames;
     for (std::size_t i = first; i < out.size(); ++i) frames.push_back(frame_at(i));
     out.resize(first);
+    connection.watch.reset();
     share_->pass_on(named, {std::move(connection.stream), connection.proof, std::move(frames),
                             goes_on, connection.from});
     return true;
@@ -259,11 +274,10 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
     std::vector<io::ConnectionId> over;
     for (PassedConnection& passed : share_->take_passed()) {
         passed.stream.set_id(++last_id_);
-        Connection& connection =
-            connections_.emplace_back(Connection{.stream = std::move(passed.stream),
-                                                 .proof = passed.proof,
-                                                 .from = passed.from,
-                                                 .own = true});
+        Connection& connection = adopt({.stream = std::move(passed.stream),
+                                        .proof = passed.proof,
+                                        .from = passed.from,
+                                        .own = true});
         const std::size_t first = out.size();
         for (io::FrameArrived& frame : passed.frames) {
             frame.connection = last_id_;
@@ -271,7 +285,7 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
         }
         if (!authorize(connection, first, out) || !passed.goes_on) over.push_back(last_id_);
         held_ += connection.stream.held();
-        has_more_ |= connection.stream.has_more();
+        if (connection.stream.has_more()) schedule(connection);
     }
     close(over, out);
 }
@@ -305,6 +319,7 @@ bool StreamInbox::take_offer(Connection& connection, std::size_t first,
     auto offer = ReverseConnectionOffer::in(frame.bytes.view());
     if (!offer) return false;
     if (frame.same_deployment) {
+        connection.watch.reset();
         offers_.push_back(
             {std::move(offer->endpoint), frame.key, connection.stream.release_socket()});
     }
@@ -429,9 +444,10 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
     }
     mechanism->listener_has_channels = has_channels_;
     const auto from = remote_address(socket.get());
-    connections_.push_back(
-        {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back), proof,
-         from});
+    adopt({.stream =
+               IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back),
+           .proof = proof,
+           .from = from});
 }
 
 /// If too many connections are still in their handshake, closes the oldest of them, so that clients

@@ -4,8 +4,6 @@
 // Not thread-safe. No call blocks except open(), which may resolve the host name to bind.
 #pragma once
 
-#include <poll.h>
-
 #include <span>
 #include <string>
 #include <utility>
@@ -15,6 +13,7 @@
 #include "net/security/account_gate.h"
 #include "net/security/curve_mechanism.h"
 #include "net/transport/incoming_stream.h"
+#include "net/transport/poller.h"
 #include "net/transport/reverse_connection.h"
 #include "net/transport/shared_port.h"
 #include "quorate/result.h"
@@ -23,6 +22,8 @@ namespace quorate::net {
 
 class StreamInbox {
 public:
+    /// `poller` must outlive the inbox.
+    explicit StreamInbox(Poller& poller) : poller_(poller) {}
     /// Starts listening. `curve` is null for plaintext, and otherwise must outlive the inbox. If
     /// other groups use the same port, `share` provides the listening socket, and `dscp` is
     /// ignored. Fails as listen_on() does.
@@ -42,21 +43,16 @@ public:
     Result<DatagramPort::Slot> take_datagram_slot() {
         return share_ ? share_->take_datagram_slot() : DatagramPort().take_slot(listener());
     }
-    /// Appends the descriptors that the caller must poll.
-    void add_to(std::vector<pollfd>& fds, base::Nanos now);
-    /// Returns true if collect() has more frames to deliver even if no descriptor becomes readable.
-    bool has_more() const { return has_more_; }
+    /// Returns the time by which collect() is due even if no descriptor becomes readable.
+    base::Nanos deadline() const { return due_.empty() ? accept_at_ : base::long_ago; }
     /// Appends up to `max` frames to `out` (fewer if they are long), along with connection events.
-    /// `polled` is the list last passed to add_to(), after poll() has filled it in.
-    void collect(std::span<const pollfd> polled, std::size_t max,
-                 std::vector<io::TransportEvent>& out);
+    /// Reads the connections that the poller's last wait found ready, after those that the previous
+    /// call had no budget for.
+    void collect(std::size_t max, std::vector<io::TransportEvent>& out);
 
     // ---- reverse connections (reverse_connection.h) ----
     /// Starts receiving on a socket that this side has dialled and offered as a reverse connection.
-    /// Must not be called between add_to() and collect().
     void listen_to(Fd socket, base::Nanos now) { add(std::move(socket), now, true); }
-    /// Returns the id of the connection that was added last; 0 before the first.
-    io::ConnectionId newest() const { return last_id_; }
     /// Returns and clears the reverse connections that peers have offered.
     std::vector<ReverseConnection> take_offers() { return std::exchange(offers_, {}); }
 
@@ -71,15 +67,15 @@ public:
 private:
     struct Connection {
         IncomingStream stream;
+        std::unique_ptr<Poller::Watch> watch = {};  ///< on the stream's socket, with its id
         const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
         /// The dialler's address. It is saved because getpeername() fails after a reset.
         std::optional<SocketAddress> from = {};
         std::optional<DeploymentProof> expected = {};
-        bool waits = false;  ///< paused until there is memory for the rest of its frame
-        bool own = false;    ///< on a shared port: the connection is known to belong to this group
+        bool waits = false;   ///< paused until there is memory for the rest of its frame
+        bool own = false;     ///< on a shared port: the connection is known to belong to this group
+        bool is_due = false;  ///< listed in due_
     };
-    /// Offsets of the descriptors that add_to() appends, relative to first_place_.
-    enum Place : std::size_t { listener_place, wakeup_place, first_connection };
     int listener() const { return share_ ? share_->listener() : listener_.get(); }
     void add(Fd socket, base::Nanos now, bool way_back);
     bool read(Connection& connection, std::span<char> scratch, IncomingStream::ReadBudget& budget,
@@ -95,7 +91,10 @@ private:
     void prove(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
     void report_handshake_failure(const Connection& connection,
                                   std::vector<io::TransportEvent>& out) const;
-    std::size_t place_of_next() const;
+    Connection* find(io::ConnectionId id);
+    Connection& adopt(Connection connection);
+    void schedule(Connection& connection);
+    void read_due(std::size_t max, std::vector<io::TransportEvent>& out);
     bool holds_too_much() const;
     void share_memory(base::Nanos now);
     void close_revoked(std::vector<io::TransportEvent>& out);
@@ -105,11 +104,17 @@ private:
     void accept_all(base::Nanos now, std::vector<io::TransportEvent>& out);
     void close_stalled(base::Nanos now, std::vector<io::TransportEvent>& out);
 
+    Poller& poller_;
     Fd listener_;  ///< used only if the port is not shared
     std::unique_ptr<PortShare> share_;
+    std::optional<Poller::Watch> listener_watch_;
+    std::optional<Poller::Watch> wakeup_watch_;
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
-    std::vector<Connection> connections_;
+    std::vector<Connection> connections_;  ///< sorted by id
+    /// The connections to read next, in order. It includes each one whose stream has_more().
+    std::vector<io::ConnectionId> due_;
+    std::vector<io::ConnectionId> reading_;  ///< scratch space for read_due()
     /// The diallers' addresses of the connections that the last collect() closed.
     std::vector<std::pair<io::ConnectionId, SocketAddress>> closed_;
     std::vector<ReverseConnection> offers_;
@@ -121,11 +126,9 @@ private:
     AccountGate* gate_ = nullptr;
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
-    std::size_t first_place_ = 0;   ///< the index of this inbox's first descriptor in the poll list
-    io::ConnectionId next_ = 0;  ///< the connection that collect() reads first; 0 for no preference
-    bool has_more_ = false;
+    bool was_scarce_ = false;       ///< holds_too_much() at the last share_memory()
     bool has_channels_ = false;
-    base::Nanos accept_at_ = base::long_ago;
+    base::Nanos accept_at_ = base::never;  ///< when accepting resumes, if it is paused
     base::Nanos stall_check_at_ = base::long_ago;
     io::ConnectionId last_id_ = 0;
     io::UnseenDrops dropped_;

@@ -37,11 +37,14 @@ constexpr std::size_t short_wait_bytes = 64 * 1024;
 /// The maximum number of addresses that knock() dials for one host name. The name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::size_t max_addresses_per_dial = 4;
+/// The id of every link's Poller::Watch. No incoming connection has it.
+constexpr std::uint64_t link_watch_id = UINT64_MAX;
 
 }  // namespace
 
-StreamLinks::StreamLinks(const LinkLimits& limits, Resolver& resolver, const Curve* curve)
-    : limits_(limits), resolver_(resolver), curve_(curve) {
+StreamLinks::StreamLinks(const LinkLimits& limits, Poller& poller, Resolver& resolver,
+                         const Curve* curve)
+    : limits_(limits), poller_(poller), resolver_(resolver), curve_(curve) {
     if (curve_ == nullptr) return;
     generation_ = curve_->ring().generation();
     keys_ = curve_->ring().keys();
@@ -103,18 +106,18 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
 
 bool StreamLinks::may_be_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
-    PeerChannel* const peer = found == links_.end() ? nullptr : found->second.peer;
-    return is_held_up(endpoint) ||
-           (peer != nullptr && peer->channel().may_be_held_up(channels_->now()));
+    if (found == links_.end()) return is_held_up(endpoint);
+    const Link& link = found->second;
+    return is_backlogged(link) ||
+           (link.peer != nullptr && link.peer->channel().may_be_held_up(channels_->now()));
 }
 
 bool StreamLinks::is_backlogged(const Link& link) const {
     const OutgoingStream& stream = link.stream;
-    if (!stream.is_open()) return false;
+    if (!stream.is_open() || stream.waiting_bytes() <= short_wait_bytes) return false;
     // If the last write stopped early, a queue of more than short_wait_bytes means congestion.
     // Otherwise the link is congested only if its queue will not fit into the next write.
-    return stream.waiting_bytes() >
-           (stream.is_backlogged() ? short_wait_bytes : write_budget_per_link());
+    return stream.is_backlogged() || stream.waiting_bytes() > write_budget_per_link();
 }
 
 /// Also returns true before the write that will find the socket full.
@@ -432,16 +435,18 @@ void StreamLinks::close_all(std::chrono::milliseconds linger) {
     links_.clear();
     reader_links_.clear();
     for (Link& link : closing_) link.give_up_at = std::min(link.give_up_at, end);
-    std::vector<pollfd> fds;
+    // The poller is of no use here, because unread incoming data would end its every wait.
     while (true) {
-        fds.clear();
-        add_to(fds, now);
+        const base::Nanos due = prepare(now);
         if (closing_.empty()) return;
-        const auto pause =
-            std::chrono::ceil<std::chrono::milliseconds>(std::min(deadline_, end) - now);
+        std::vector<pollfd> fds;
+        for (const Link& link : closing_)
+            fds.push_back({link.stream.socket(), link.stream.events(), 0});
+        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(std::min(due, end) - now);
         poll(fds.data(), fds.size(), static_cast<int>(std::max<std::int64_t>(pause.count(), 0)));
         now = io::read_monotonic();
-        advance(fds, now);
+        for (std::size_t i = 0; i < fds.size(); ++i)
+            take(closing_[i], closing_[i].stream.advance(fds[i].revents, now), now);
     }
 }
 
@@ -471,11 +476,12 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     return count > 0;
 }
 
-void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now) {
+void StreamLinks::prepare(Link& link, base::Nanos now) {
     if (link.by_name && now >= link.follow_name_at) follow_name(link, now, false);
     if (link.peer != nullptr) choose_path(link, now);
     OutgoingStream& stream = link.stream;
-    if (!awaits_second_connection(link, now)) stream.write(write_budget_per_link());
+    if ((stream.waiting() > 0 || stream.is_backlogged()) && !awaits_second_connection(link, now))
+        stream.write(write_budget_per_link());
     const auto needs_connection = [&] {
         return stream.waiting() > 0 || link.wants_dial ||
                (link.peer != nullptr && link.peer->channel().is_up());
@@ -485,11 +491,10 @@ void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now)
         if (stream.is_disconnected()) deadline_ = std::min(deadline_, link.dial_at);
     }
     deadline_ = std::min({deadline_, stream.due(), link.give_up_at});
-    link.place = fds.size();
-    if (!stream.is_disconnected()) fds.push_back({stream.socket(), stream.events(), 0});
+    stream.watch(poller_, link_watch_id);
 }
 
-void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
+base::Nanos StreamLinks::prepare(base::Nanos now) {
     // Flush the closing links, and remove those that have sent everything or timed out.
     for (Link& link : closing_) {
         link.stream.write(write_budget_per_link());
@@ -502,19 +507,20 @@ void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     if (now >= dead_check_at_) check_connections(now);
     if (curve_ != nullptr) disconnect_revoked(now);
     deadline_ = channels_ != nullptr ? channels_->transmit(now) : base::never;
-    for_each([&](Link& link) { prepare(link, fds, now); });
+    for_each([&](Link& link) { prepare(link, now); });
+    return deadline_;
 }
 
-std::size_t StreamLinks::advance(std::span<const pollfd> polled, base::Nanos now) {
-    std::size_t ready = 0;
-    std::size_t openings = 0;
+std::size_t StreamLinks::advance(base::Nanos now) {
     if (channels_ != nullptr) channels_->set_time(now);
+    const auto ready =
+        static_cast<std::size_t>(std::ranges::count(poller_.ready_ids(), link_watch_id));
+    if (ready == 0 && now < deadline_) return 0;
+    std::size_t openings = 0;
     for_each([&](Link& link) {
-        if (link.stream.is_disconnected()) return;
-        const short revents = link.place < polled.size() ? polled[link.place].revents : 0;
-        ready += revents != 0 ? 1 : 0;
+        const short revents = link.stream.ready();
         const bool opens = revents != 0 && !link.stream.is_open();
-        if (opens && ++openings > openings_at_once) return;  // the next poll() reports it again
+        if (opens && ++openings > openings_at_once) return;  // the next wait reports it again
         take(link, link.stream.advance(revents, now), now);
     });
     return ready;

@@ -16,8 +16,6 @@
 // Not thread-safe. No call blocks except close_all().
 #pragma once
 
-#include <poll.h>
-
 #include <array>
 #include <chrono>
 #include <functional>
@@ -46,8 +44,8 @@ class PeerChannels;
 
 class StreamLinks {
 public:
-    /// `resolver` and `curve` must outlive this object. `curve` is null for plaintext.
-    StreamLinks(const LinkLimits& limits, Resolver& resolver, const Curve* curve = nullptr);
+    /// `poller`, `resolver` and `curve` must outlive this object. `curve` is null for plaintext.
+    StreamLinks(const LinkLimits& limits, Poller& poller, Resolver& resolver, const Curve* curve);
     void set_redial_after(base::Nanos time) { limits_.redial_after = time; }
     /// Applies `gate` to plaintext connections. It must outlive this object.
     void use_gate(AccountGate& gate) { gate_ = &gate; }
@@ -65,7 +63,7 @@ public:
     bool is_held_up(const std::string& endpoint) const;
     bool may_be_held_up(const std::string& endpoint) const;
     /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second
-    /// connections for heartbeats wait for add_to(), which bounds the bytes written in one
+    /// connections for heartbeats wait for prepare(), which bounds the bytes written in one
     /// iteration.
     void flush();
     /// Closes the link without blocking. The link keeps trying to send its queued frames for up to
@@ -85,13 +83,13 @@ public:
     /// Updates the links that use host names. Call this when the resolver has new results.
     void names_resolved();
 
-    /// Writes queued frames, starts the dials that are due, and appends the descriptors to poll.
-    void add_to(std::vector<pollfd>& fds, base::Nanos now);
-    /// Returns the time at which the links need attention even if no descriptor is ready.
-    base::Nanos next_deadline() const { return deadline_; }
-    /// Handles the results of poll(); `polled` is the list that was passed to add_to(). Returns the
-    /// number of links that were ready.
-    std::size_t advance(std::span<const pollfd> polled, base::Nanos now);
+    /// Writes queued frames, starts the dials that are due, and updates the poller. Returns the
+    /// time
+    /// at which the links need attention even if no socket is ready. Call it before each wait. It
+    /// derives all of this from the links' state, so no change to a link has to be announced.
+    base::Nanos prepare(base::Nanos now);
+    /// Handles the results of the poller's last wait. Returns the number of links that were ready.
+    std::size_t advance(base::Nanos now);
     bool has_news() const { return !news_.empty(); }
     void take_events(std::vector<io::TransportEvent>& out);
 
@@ -164,7 +162,6 @@ private:
         base::Nanos pause = channel::first_pause;
         base::Nanos follow_name_at = base::long_ago;
         base::Nanos give_up_at = base::never;  ///< when a closing link is abandoned
-        std::size_t place = 0;                 ///< the index of the link's socket in the poll list
         /// The second link, for heartbeats while this one is congested
         std::unique_ptr<Link> ahead = {};
         bool carries_heartbeats = false;  ///< send_ahead() has been called for this link
@@ -193,7 +190,7 @@ private:
     void try_next_address(Link& link, base::Nanos now);
     std::size_t write_budget_per_link() const;
     void begin_close(Link&& link, base::Nanos until, base::Nanos now);
-    void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
+    void prepare(Link& link, base::Nanos now);
     bool awaits_second_connection(Link& link, base::Nanos now);
     static void redial(Link& link, base::Nanos now);
     void check_connections(base::Nanos now);
@@ -224,6 +221,7 @@ private:
     void take_other_mechanism(Link& link, base::Nanos now);
 
     LinkLimits limits_;
+    Poller& poller_;
     Resolver& resolver_;
     PeerChannels* channels_ = nullptr;
     mutable std::array<io::MeasuredPath, channel::max_paths> reported_;  ///< the result of paths()

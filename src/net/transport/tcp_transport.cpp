@@ -19,6 +19,10 @@ constexpr std::size_t max_datagrams_per_turn = 64;
 /// would be a member in name alone.
 constexpr std::size_t first_descriptors = 32;
 
+bool is_ready(const std::optional<Poller::Watch>& watch) {
+    return watch && watch->ready() != 0;
+}
+
 /// Returns the addresses of this host that `endpoints` name. Skips host names and the loopback.
 std::vector<AssignedAddress> find_assigned(const std::vector<std::string>& endpoints) {
     std::vector<AssignedAddress> assigned;
@@ -43,8 +47,10 @@ TcpTransport::TcpTransport(const TcpOptions& options, std::unique_ptr<Curve> cur
               .frame_bytes = options.frame_bytes,
               .redial_after = options.redial_after,
               .dscp = options.dscp},
-             resolver_, curve_.get()),
-      beacon_(std::move(beacon)) {}
+             poller_, resolver_, curve_.get()),
+      beacon_(std::move(beacon)) {
+    beacon_watch_.emplace(poller_, beacon_.fd(), POLLIN);
+}
 
 Result<> TcpTransport::open_channels(const TcpOptions& options) {
     if (sodium_init() < 0) return Error{ErrorCode::internal, "cannot initialize libsodium"};
@@ -73,44 +79,44 @@ Result<> TcpTransport::open_channels(const TcpOptions& options) {
         PeerChannels::Options{options.group, advertised_, std::move(further), options.dscp},
         std::move(slot), curve_.get());
     channels_->set_time(io::read_monotonic());
+    channels_watch_.emplace(poller_, channels_->fd(), POLLIN);
     links_.use_channels(*channels_);
     inbox_.announce_channels();
     return Done{};
 }
 
-void TcpTransport::gather(std::span<const int> others, base::Nanos now) {
-    fds_.clear();
-    fds_.push_back({resolver_.wake_fd(), POLLIN, 0});
-    fds_.push_back({beacon_.fd(), POLLIN, 0});
-    fds_.push_back({channels_ ? channels_->fd() : -1, POLLIN, 0});
-    for (const int other : others) fds_.push_back({other, POLLIN, 0});
-    prober_.add_to(fds_);
-    links_.add_to(fds_, now);
+/// Sends what is queued, and updates the poller. Returns the time by which the links need
+/// attention.
+base::Nanos TcpTransport::prepare(std::span<const int> others, base::Nanos now) {
+    const base::Nanos due = links_.prepare(now);
     for (Fd& socket : links_.take_offered()) inbox_.listen_to(std::move(socket), now);
-    inbox_.add_to(fds_, now);
-    // A new incoming connection may have the number of a closed one. Links and probes begin with
-    // POLLOUT, and the other descriptors last as long as the transport.
-    if (std::exchange(newest_polled_, inbox_.newest()) != inbox_.newest()) poller_.reset();
+    // The resolver opens its descriptor at the first lookup, which the links may just have made.
+    if (!resolver_watch_ && resolver_.wake_fd() >= 0)
+        resolver_watch_.emplace(poller_, resolver_.wake_fd(), POLLIN);
+    transient_.clear();
+    for (const int other : others) transient_.push_back({other, POLLIN, 0});
+    prober_.add_to(transient_);
+    return due;
 }
 
 bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
     base::Nanos now = io::read_monotonic();
     const base::Nanos end = timeout >= base::never - now ? base::never : now + timeout;
     while (true) {
-        gather(others, now);
-        const bool at_once = links_.has_news() || inbox_.has_more();
-        const base::Nanos wake = std::min({end, prober_.next_deadline(), links_.next_deadline()});
-        const std::size_t ready = poller_.wait(fds_, at_once ? base::Nanos(0) : wake - now);
-        now = io::read_monotonic();
-        const std::size_t done = links_.advance(fds_, now);
-        if (ready > done || at_once || links_.has_news() || now >= prober_.next_deadline())
-            return true;
+        const base::Nanos links_due = prepare(others, now);
+        const base::Nanos collect_at =
+            links_.has_news() ? now : std::min(prober_.next_deadline(), inbox_.deadline());
+        const std::size_t ready =
+            poller_.wait(now, std::min({end, links_due, collect_at}), transient_);
+        now = poller_.woke_at();
+        const std::size_t done = links_.advance(now);
+        if (ready > done || now >= collect_at || links_.has_news()) return true;
         if (now >= end) return false;
     }
 }
 
 void TcpTransport::follow_address() {
-    const base::Nanos now = io::read_monotonic();
+    const base::Nanos now = poller_.woke_at();
     own_->hear_at(beacon_.heard_at());
     const auto change =
         own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
@@ -124,13 +130,13 @@ void TcpTransport::follow_address() {
 
 void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
     if (own_) follow_address();
-    if (found(names) && resolver_.collect()) links_.names_resolved();
+    if (is_ready(resolver_watch_) && resolver_.collect()) links_.names_resolved();
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
-    if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
+    if (is_ready(beacon_watch_)) beacon_.collect(max_datagrams_per_turn, out);
     links_.take_events(out);
-    inbox_.collect(fds_, max_frames, channels_ ? from_streams_ : out);
+    inbox_.collect(max_frames, channels_ ? from_streams_ : out);
     if (channels_) {
-        channels_->collect(found(packets), from_streams_, out);
+        channels_->collect(is_ready(channels_watch_), from_streams_, out);
         from_streams_.clear();
         if (channels_->take_book_change()) links_.update_further_endpoints(channels_->now());
         for (const std::string& endpoint : channels_->take_new_peers())
@@ -140,7 +146,6 @@ void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max
         links_.take_way_back(std::move(offered));
     if (gate_) gate_->take_events(out);
     if (watched_keys_) watched_keys_->take_events(out);
-    fds_.clear();
 }
 
 Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& options,

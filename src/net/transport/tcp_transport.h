@@ -10,9 +10,9 @@
 //   if (!opened) return opened.error();                  // cannot_bind, bad_argument
 //   net::TcpTransport& transport = **opened;
 //   std::vector<io::TransportEvent> arrived;
-//   const int mailbox[] = {mailbox_descriptor};
+//   transport.wake_on(mailbox_descriptor);
 //   while (!loop.finished()) {
-//       transport.wait(loop.next_deadline() - now(), mailbox);
+//       transport.wait(loop.next_deadline() - now());
 //       transport.collect(inputs.arrived);
 //       loop.turn(inputs);
 //   }
@@ -140,8 +140,10 @@ public:
     /// Sleeps until there is something to collect, one of `others` (descriptors) may be read, or
     /// `timeout` has passed (nanosecond precision, as far as the kernel has it; zero or less: only
     /// looks; base::never: no deadline). False: the timeout passed. May return true with nothing to
-    /// read. A number that stays in `others` must not be closed and reused between two calls.
+    /// read. Each call registers `others` with the kernel again, which wake_on() avoids.
     bool wait(base::Nanos timeout, std::span<const int> others = {});
+    /// Makes every wait() end while `descriptor` is readable. It must outlive the transport.
+    void wake_on(int descriptor) { caller_watch_.emplace(poller_, descriptor, POLLIN); }
     /// In all wait()s so far. The rest of their time went into what was sent.
     base::Nanos slept() const { return poller_.slept(); }
     /// Replaces TcpOptions::redial_after, for the dials from now on.
@@ -162,17 +164,13 @@ public:
     io::UnseenDrops dropped() const override;
 
 private:
-    /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
-    /// in.
-    enum Place : std::size_t { names, datagrams, packets, first_other };
-
     TcpTransport(const TcpOptions& options, std::unique_ptr<Curve> curve, BeaconLine beacon);
     Result<> start(const TcpOptions& options);
     Result<> open_channels(const TcpOptions& options);
-    void gather(std::span<const int> others, base::Nanos now);
+    base::Nanos prepare(std::span<const int> others, base::Nanos now);
     void follow_address();
-    bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
 
+    Poller poller_;
     const std::unique_ptr<Curve> curve_;  ///< null: everything in clear
     std::shared_ptr<Refresher::Thread> key_watch_;
     std::shared_ptr<WatchedKeys> watched_keys_;  ///< null likewise
@@ -180,17 +178,20 @@ private:
     Resolver resolver_;
     Prober prober_;
     StreamLinks links_;
-    StreamInbox inbox_;
+    StreamInbox inbox_{poller_};
     std::unique_ptr<PeerChannels> channels_;  ///< null without TcpOptions::channels
     std::string datagram_problem_;
     BeaconLine beacon_;
     std::string advertised_;
     std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
     std::shared_ptr<Refresher::Thread> address_watch_;
-    Poller poller_;
-    std::vector<pollfd> fds_;
+    // These follow the owners of their descriptors, so that they are destroyed first.
+    std::optional<Poller::Watch> resolver_watch_;
+    std::optional<Poller::Watch> beacon_watch_;
+    std::optional<Poller::Watch> channels_watch_;
+    std::optional<Poller::Watch> caller_watch_;
+    std::vector<pollfd> transient_;  ///< the probes' sockets and the `others` of one wait()
     std::vector<io::TransportEvent> from_streams_;  ///< scratch space for collect()
-    io::ConnectionId newest_polled_ = 0;
 };
 
 }  // namespace quorate::net

@@ -263,7 +263,8 @@ TEST(Hostile, WhoFloodsKeepsNobodyFromBeingHeard) {
 TEST(Hostile, WhoPretendsToHaveKeysIsTakenInPortions) {
     const KeyBox box;
     const auto curve = std::move(*Curve::open(box.options(box.make()).security));
-    StreamInbox inbox;
+    Poller poller;
+    StreamInbox inbox(poller);
     ASSERT_TRUE(inbox.open("tcp://127.0.0.1:0", 1000, curve.get()).ok());
     std::string greeting("\xff\0\0\0\0\0\0\0\x01\x7f\x03\0CURVE", 17);
     greeting.resize(64, '\0');
@@ -275,13 +276,11 @@ TEST(Hostile, WhoPretendsToHaveKeysIsTakenInPortions) {
         strangers.push_back(plain_client(inbox.bound_endpoint()));
         ASSERT_TRUE(write_all(strangers.back(), greeting));
     }
-    std::vector<pollfd> fds;
     for (std::size_t gone = 0; gone < strangers.size();) {
-        fds.clear();
-        inbox.add_to(fds, io::read_monotonic());
-        ASSERT_GT(poll(fds.data(), fds.size(), 10'000), 0);
+        const base::Nanos now = io::read_monotonic();
+        ASSERT_GT(poller.wait(now, now + std::chrono::seconds(10)), 0u);
         std::vector<io::TransportEvent> events;
-        inbox.collect(fds, 1000, events);
+        inbox.collect(1000, events);
         EXPECT_LE(events.size(), 8u);
         gone += events.size();
     }

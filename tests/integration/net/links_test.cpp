@@ -221,7 +221,8 @@ TEST(Links, NamesAreResolvedWithoutWaitingForThem) {
 
 TEST(Links, TheNumberOfLinksIsBounded) {
     Resolver resolver;
-    StreamLinks links({.links = 10}, resolver);
+    Poller poller;
+    StreamLinks links({.links = 10}, poller, resolver, nullptr);
     const Payload frame(std::string("x"));
     const auto endpoint = [](int i) { return endpoint_at(static_cast<std::uint16_t>(20'000 + i)); };
     for (int i = 0; i < 10; ++i) EXPECT_TRUE(links.send(endpoint(i), frame)) << i;
