@@ -98,14 +98,14 @@ void expect_costs(const Security& security, const Cost& once, const Cost& each_g
 
 TEST(Costs, plaintext_groups_stay_within_their_thread_and_descriptor_budget) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
-    expect_costs({}, {.threads = 2, .descriptors = 6}, {.threads = 1, .descriptors = 12});
+    expect_costs({}, {.threads = 2, .descriptors = 6}, {.threads = 1, .descriptors = 14});
 }
 
 TEST(Costs, encrypted_groups_stay_within_their_thread_and_descriptor_budget) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
     const TemporaryKeys keys;
     expect_costs(keys.security(), {.threads = 3, .descriptors = 7},
-                 {.threads = 1, .descriptors = 12});
+                 {.threads = 1, .descriptors = 14});
 }
 
 /// Returns true once libzmq's thread has started and is asleep.

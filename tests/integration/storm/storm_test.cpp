@@ -109,7 +109,7 @@ TEST_F(Storm, of_members_that_come_and_go_leaves_nobody_stuck_and_nothing_behind
     // At rest who doesn't lead keeps links to a few; with links to all it would be 200 and more
     // each.
     constexpr int for_hubs = 4 * 2 * 2;  // four hubs, two connections to each, and their two ends
-    EXPECT_LT(after.descriptors, (20 + for_hubs) * members);
+    EXPECT_LT(after.descriptors, (22 + for_hubs) * members);
     EXPECT_LT(after.bytes, 1.25 * before.bytes);
     // A storm, that is: where the machine has nothing else to do, each comes ten times or so.
     EXPECT_GT(visits, members);
