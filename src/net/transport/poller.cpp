@@ -77,8 +77,7 @@ std::size_t Poller::wait(base::Nanos now, base::Nanos deadline, std::span<const 
         short_waits_ = 0;
     } else if (!is_busy() && ++short_waits_ == busy_waits) {
         // A timerfd could wake a real-time thread late. Under PREEMPT_RT, its expiry is handled by
-        // a
-        // kernel thread that real-time load can starve.
+        // a kernel thread that real-time load can starve.
         may_use_timer_ = timer_ && io::scheduling_policy() == SCHED_OTHER;
     }
     return ready_ids_.size() + ready_others;

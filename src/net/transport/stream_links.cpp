@@ -399,6 +399,7 @@ std::size_t StreamLinks::write_budget_per_link() const {
 
 void StreamLinks::begin_close(Link&& link, base::Nanos until, base::Nanos now) {
     detach_channel(link);
+    link.carries_heartbeats = false;  // So its backlog dials no second connection.
     if (link.ahead) begin_close(std::move(*std::exchange(link.ahead, nullptr)), until, now);
     link.stream.write_before_close(write_budget_per_link());
     link.give_up_at = until;

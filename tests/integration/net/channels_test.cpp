@@ -167,31 +167,43 @@ TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
     EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
+std::ptrdiff_t open_descriptors() {
+    return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
+}
+
 /// Expects that a backlog waits for a second connection, which closes if no heartbeat needs it.
 void expect_backlog_to_await_second_connection(Node& from, Node& to) {
     ASSERT_TRUE(
         eventually({&from, &to}, [&] { return first_path_is(PathState::tcp_only, from, to); }));
     ASSERT_TRUE(from.transport->send_ahead(to.endpoint(), Payload("alive")));
     ASSERT_TRUE(eventually({&from, &to}, [&] { return to.frames.size() == 1; }));
-    const auto descriptors = [] {
-        return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
-    };
-    const auto before = descriptors();
+    const auto before = open_descriptors();
     ASSERT_TRUE(from.send(to.endpoint(), std::string(132'000, 'x')));
     from.turn({});
-    EXPECT_GT(descriptors(), before);
+    EXPECT_GT(open_descriptors(), before);
     // One write would have passed the whole frame to the kernel.
     for (int turn = 0; turn < 20; ++turn) to.turn(std::chrono::milliseconds(1));
     EXPECT_EQ(to.frames.size(), 1U);
     // The wait has expired, although the handshake needs further round trips.
     from.turn({});
     EXPECT_TRUE(eventually({&to}, [&] { return to.frames.size() == 2; }));
-    EXPECT_TRUE(eventually({&from, &to}, [&] { return descriptors() <= before; }));
+    EXPECT_TRUE(eventually({&from, &to}, [&] { return open_descriptors() <= before; }));
 }
 
 TEST(Channels, HoldABacklogForTheSecondConnectionToAPeerWithoutChannels) {
     Node anna(with_channels()), older;
     expect_backlog_to_await_second_connection(anna, older);
+}
+
+TEST(Channels, DialNoSecondConnectionForTheBacklogOfAClosingLink) {
+    Node anna(with_channels()), older;
+    ASSERT_TRUE(anna.transport->send_ahead(older.endpoint(), Payload("alive")));
+    ASSERT_TRUE(eventually({&anna, &older}, [&] { return older.frames.size() == 1; }));
+    const auto before = open_descriptors();
+    ASSERT_TRUE(anna.send(older.endpoint(), std::string(8 << 20, 'x')));
+    anna.transport->close(older.endpoint());
+    anna.turn({});
+    EXPECT_LE(open_descriptors(), before);
 }
 
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
