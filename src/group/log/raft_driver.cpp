@@ -374,8 +374,7 @@ void DiskWatch::check_progress(Raft* raft) {
 
 void DiskWatch::report(DiskState state, const std::string& what) {
     context_.outbox.post(DiskChanged{state, what});
-    context_.log_info(what);
-    context_.log(LogModule::group, LogLevel::error, what);
+    context_.log_error(what);
 }
 
 }  // namespace quorate::group

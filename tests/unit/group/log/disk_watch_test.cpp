@@ -31,6 +31,17 @@ TEST(DiskWatch, ReportsAFullDiskAndItsRecoveryOnceEach) {
     EXPECT_EQ(told[0].state, DiskState::usable);
 }
 
+TEST(DiskWatch, LogsAChangeOnce) {
+    std::vector<LogLevel> levels;
+    WithDisk here;
+    here.context.options.member.log.levels.fill(LogLevel::info);
+    here.context.options.member.log.sink = [&](const LogLine& line) {
+        levels.push_back(line.level);
+    };
+    EXPECT_TRUE(here.disk.take({.number = 1, .full = true}));
+    EXPECT_EQ(levels, std::vector{LogLevel::error});
+}
+
 TEST(DiskWatch, ReportsADiskFailureAsFatal) {
     WithDisk here;
     EXPECT_FALSE(here.disk.take({.number = 1, .failure = Error{ErrorCode::internal, "I/O error"}}));
