@@ -51,8 +51,8 @@ class Coordinator:
             if any(Group.GROUP_PARAMETERS[name] != RIAPS_PARAMETERS[name] for name in TIMING_FIELDS):
                 timing = quorate.Timing(**{ours: seconds[theirs] for theirs, ours in TIMING_FIELDS.items()})
                 settings = replace(settings, timing=settings.timing or timing)
-            declared = (settings.groups.get(self.groupName(groupType, groupInstance)) or
-                        settings.groups.get(groupType, GroupType()))
+            of_type = settings.groups.get(groupType, GroupType())
+            declared = settings.groups.get(self.groupName(groupType, groupInstance), of_type)
             vote_timeout = declared.vote_timeout
             if vote_timeout == RIAPS_PARAMETERS["consensusTimeout"] / 1000:
                 vote_timeout = seconds["consensusTimeout"]
