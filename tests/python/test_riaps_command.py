@@ -225,6 +225,8 @@ def test_the_hint_needs_a_known_number_of_components(app: Path, capsys) -> None:
     assert "--size Grid=3" in hint("on (a, b, c) Relays; on all Sensors;")
     assert "--size Grid=2" in hint("on all Relays; on (a, b) Sensors;", "--all-hosts")
     assert not hint("on all Relays; on (a, b) Sensors;") and not hint("on (a, b) Relays;", "--size", "Grid=2")
+    (app / "Broken.py").write_text("self.joinGroup('Grid', 'A')")
+    assert "--size Grid=3" in hint("on (a, b) Relays, Mixed; on (a) Failing;")  # Mixed has a C++ component
     (app / "Sensor.py").write_text("self.joinGroup(self.type, 'A')")
     assert len(possible_members(Model(MODEL), Deployment("app P { on (a) Sensors; }").on(["a"]), app, "Spare")) == 1
 

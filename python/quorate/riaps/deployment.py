@@ -113,5 +113,7 @@ def possible_members(model: Model, placements: list[Placement], directory: Path,
         return (any(name in ("", group) for name in named) or
                 any(can_join(each, seen) for each in re.findall(r"^\s*(?:from|import)\s+(\w+(?:\.\w+)*)", code, re.M)))
 
-    return [placement for placement in placements for type_ in model.component_types(placement.actor)
+    # An actor with a C++ component is not started.
+    started = [each for each in placements if not any(map(model.is_cpp, model.component_types(each.actor)))]
+    return [placement for placement in started for type_ in model.component_types(placement.actor)
             if can_join(type_, set())]

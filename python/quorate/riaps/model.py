@@ -89,6 +89,10 @@ class Model(Source):
     def component_types(self, actor: str) -> list[str]:
         return [type_ for _, type_, _ in re.findall(_INSTANCE, self._block("actor", actor)[2])]
 
+    def is_cpp(self, type_: str) -> bool:
+        """Returns whether the model declares the component `in C++`."""
+        return bool(re.search(r"\bin\s+[cC]", self._block("component|device", type_)[1]))
+
     def parameters(self, actor: str) -> list[str]:
         return _names(self._block("actor", actor)[0])
 
@@ -122,7 +126,7 @@ class Model(Source):
                 for name, type_, actuals in re.findall(_INSTANCE, body)]
 
     def _instance(self, name: str, type_: str, given: Mapping[str, object], scopes: Mapping[str, str]) -> Instance:
-        formals, head, body = self._block("component|device", type_)
+        formals, _, body = self._block("component|device", type_)
         body = re.sub(r"\buses\s*\{[^{}]*\}", "", body)  # older models list a component's resources among its ports
 
         def scope_of(message: str) -> str:
@@ -147,7 +151,7 @@ class Model(Source):
                 ports.insides.append(inside[1])
             else:
                 raise BuildError(f"invalid or unsupported port `{port}` in {type_}")
-        return Instance(name, type_, self._bind(type_, formals, given), ports, bool(re.search(r"\bin\s+[cC]", head)))
+        return Instance(name, type_, self._bind(type_, formals, given), ports, self.is_cpp(type_))
 
     def _block(self, keyword: str, name: str) -> tuple[str, str, str]:
         """Returns a definition's parameter list, the text between that list and the opening brace, and its body."""
