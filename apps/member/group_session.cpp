@@ -47,12 +47,20 @@ bool prints_to_journal() {
            stream == std::to_string(output.st_dev) + ':' + std::to_string(output.st_ino);
 }
 
-/// Returns whether the readable output is only a log of the group's health. A program's messages
-/// would flood that log.
+/// Returns whether the readable output is only a log of the group's health.
 bool prints_only_a_log(const MemberOptions& member) {
     // Only `quorate run` sets waits_for_resign.
     return member.tie_breaker || member.role == Role::witness || member.waits_for_resign ||
            prints_to_journal();
+}
+
+/// Returns whether a program may cause `event` in each of its cycles, which would flood such a log.
+bool is_program_traffic(const Event& event) {
+    using std::holds_alternative;
+    return holds_alternative<Message>(event) || holds_alternative<MessageToLeader>(event) ||
+           holds_alternative<MemberChanged>(event) || holds_alternative<VoteRequest>(event) ||
+           holds_alternative<VoteResult>(event) || holds_alternative<ActionDue>(event) ||
+           holds_alternative<ActionCancelled>(event);
 }
 
 }  // namespace
@@ -75,12 +83,11 @@ std::optional<Event> GroupSession::next_event() {
 }
 
 void GroupSession::report(const Event& event) {
-    if (omits_messages_ &&
-        (std::holds_alternative<Message>(event) || std::holds_alternative<MessageToLeader>(event)))
-        return;
     // `left` must be the last line, so pending commands get their replies first.
     if (std::holds_alternative<Left>(event)) answer_all();
-    if (const auto described = describe_event(event)) write(*described);
+    if (!omits_messages_ || !is_program_traffic(event)) {
+        if (const auto described = describe_event(event)) write(*described);
+    }
     if (const auto* done = std::get_if<RequestDone>(&event)) {
         if (done->request == leave_request_ && done->error) {
             abandoned_hand_over_ = true;
