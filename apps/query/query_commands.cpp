@@ -14,6 +14,7 @@
 #include "apps/query/query_output.h"
 #include "apps/query/query_runner.h"
 #include "apps/query/reader_watch.h"
+#include "standby/program_status.h"
 
 namespace quorate::apps {
 
@@ -33,6 +34,15 @@ Result<> check_ready(const InspectedStatus& inspected) {
     return Error{ErrorCode::no_answer, inspected.name + " is not ready: it has " +
                                            (has_joined ? "no quorum in " : "not joined ") +
                                            inspected.group};
+}
+
+/// The roster shows no program once every controller has left. As on the page, the history of
+/// switch-overs then identifies a standby group.
+health::Background read_background(Inspector& inspector, const GroupStatus& status) {
+    if (!status.incarnation || standby::assess(status)) return {};
+    const auto read = inspector.registry(standby::switchovers_path);
+    return {.has_programs = read && !read->nodes.empty() &&
+                            !standby::decode_switchovers(read->nodes.front().data).empty()};
 }
 
 /// Polls the member until the reader of standard output is gone. Returns an error only if the first
@@ -88,12 +98,15 @@ int status_command(const Arguments& arguments) {
                    [](Inspector& inspector, const auto& options) -> Result<> {
                        const auto answer = inspector.status();
                        if (!answer) return answer.error();
+                       auto findings =
+                           health::diagnose(*answer, read_background(inspector, answer->status));
                        if (options.json) {
-                           std::cout << json_line(describe_status(*answer));
+                           Json line = describe_status(*answer);
+                           line.update(describe_verdict(std::move(findings)));
+                           std::cout << json_line(line);
                        } else {
                            const Screen screen = Screen::of(STDOUT_FILENO);
                            std::cout << readable_status(*answer, screen);
-                           auto findings = health::diagnose(*answer);
                            // A probe must not wait for unreachable peers.
                            if (!options.ready)
                                std::cout << diagnose_peers(*answer, options.inspector, findings);

@@ -264,8 +264,8 @@ InspectCommandOptions check_continue_alone(const po::variables_map& map) {
     return options;
 }
 
-/// `watch` shows one member's view, and reports when that becomes stale.
-InspectCommandOptions check_watch(const po::variables_map& map) {
+/// `status` and `watch` show one member's view, and report when that is stale.
+InspectCommandOptions check_own_view(const po::variables_map& map) {
     InspectCommandOptions options = check(map);
     options.inspector.stale = true;
     return options;
@@ -311,7 +311,7 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
         if (name == "groups") return check_groups(map);
         if (name == "page") return check_page(map);
         if (name == "continue-alone") return check_continue_alone(map);
-        if (name == "watch") return check_watch(map);
+        if (name == "status" || name == "watch") return check_own_view(map);
         if (name == "maintenance") return check_maintenance(map, words);
         if (name != "registry") return check(map);
         if (!words.empty() && words.front() == "copy") return check_copy(map, words);

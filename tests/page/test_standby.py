@@ -1,9 +1,10 @@
 """The data that `quorate page` serves for a group with members under `quorate run`."""
 
 import json
+import subprocess
 
 from pair import Pair
-from plant import PATIENCE, Json, Plant
+from plant import PATIENCE, QUORATE, Json, Plant
 
 
 def member(data: Json, name: str) -> Json:
@@ -63,6 +64,10 @@ def test_health_is_critical_after_both_controllers_leave_even_with_a_quorum(pair
         data = each.shows(lambda data: data.get("alive") == 3 and data["leader"] and data["switchovers"] and
                           data["headline"] == "No program is active")
         assert (data["health"], data["quorum"], data["standby"]["redundancy"]) == ("critical", True, "down")
+    status = [QUORATE, "status", "--connect", pair.third.endpoint]
+    verdict = json.loads(subprocess.check_output([*status, "--json"]))
+    assert (verdict["health"], verdict["headline"]) == ("critical", "No program is active")
+    assert "No program is active" in subprocess.check_output(status, text=True)
 
 
 def test_a_group_with_only_one_controller_is_healthy_without_a_standby(pair: Pair) -> None:
