@@ -142,9 +142,10 @@ int main(int argc, char** argv) {
     const sched_param priority{.sched_priority = loop_priority};
     if (real_time && pthread_setschedparam(loop.native_handle(), SCHED_FIFO, &priority) != 0) {
         return fail({quorate::ErrorCode::not_permitted,
-                     "cannot run the loop under SCHED_FIFO: grant CAP_SYS_NICE, or raise "
-                     "RLIMIT_RTPRIO to " +
-                         std::to_string(loop_priority)});
+                     "cannot run the loop under SCHED_FIFO: it needs CAP_SYS_NICE or an "
+                     "RLIMIT_RTPRIO of " +
+                         std::to_string(loop_priority) +
+                         ", and a cgroup with a real-time budget (cpu.rt_runtime_us)"});
     }
     std::cout << arguments[0] << " listens at " << joined->status().endpoint << '\n';
     for (; !stopping; std::this_thread::sleep_for(500ms)) controller.report();
