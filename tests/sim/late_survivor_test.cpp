@@ -2,9 +2,11 @@
 // state, and how they use their stored epochs.
 #include <gtest/gtest.h>
 
+#include "group/core/group_state.h"
 #include "tests/sim/rules/state_accounted.h"
 #include "tests/sim/small_world.h"
 #include "tests/sim/violated_rule.h"
+#include "wire/codec.h"
 
 namespace quorate::sim {
 namespace {
@@ -148,6 +150,128 @@ TEST(LateSurvivor, IsNotAdoptedIfMembersWithoutSeatsCouldFoundBesideTheVoters) {
     group.world().network().mend_all();
     group.world().run_for(5s);
     EXPECT_EQ(group.world().process(0)->incarnation(), working);
+}
+
+/// Node 0 carries "/old" into a new incarnation, and appends "/new" there before the first commit.
+/// The others acknowledge that, and restart. The test runs the loop of node 0 step by step, so that
+/// one iteration gets both these acknowledgements and the HelloReplies of the new processes.
+struct HeirBeforeFirstCommit : RebootedTrio {
+    explicit HeirBeforeFirstCommit(std::uint64_t seed) : RebootedTrio(false, seed) {
+        world_.dismiss_referee();
+        found_again();
+        world_.on_event = [this](Process& process, const Event& event) {
+            if (process.node != 0) return;
+            const auto* done = std::get_if<RequestDone>(&event);
+            if (done != nullptr && done->ok()) ++acknowledged;
+            if (const auto* found = std::get_if<GroupReset>(&event)) reset = *found;
+        };
+        create(0, "/new");
+        step_while_holding(false);
+        for (const Node node : {1U, 2U}) {
+            world_.kill(node);
+            world_.start(node);
+        }
+        step_while_holding(true);
+    }
+    Process& heir() { return *world_.process(0); }
+    std::optional<wire::Frame> frame_in(const io::TransportEvent& event) const {
+        const auto* arrived = std::get_if<io::FrameArrived>(&event);
+        if (arrived == nullptr) return std::nullopt;
+        return std::get<wire::Frame>(wire::decode(arrived->bytes, world_.group()));
+    }
+    /// Runs one iteration with all held frames, and then lets the world run freely again.
+    void release() {
+        ASSERT_NE(heir().loop->raft(), nullptr);
+        ASSERT_EQ(heir().loop->raft()->commit_index(), group::CarriedState::index);
+        heir().inputs.arrived.insert(heir().inputs.arrived.begin(), held.begin(), held.end());
+        world_.resume(0);
+        run_for(0s);
+        world_.network().mend_all();
+    }
+
+    std::vector<io::TransportEvent> held;
+    std::optional<GroupReset> reset;
+
+private:
+    /// Ends with node 0 paused, directly after it has founded the incarnation.
+    void found_again() {
+        const IncarnationId former = heir().incarnation();
+        world_.kill(1);
+        world_.kill(2);
+        run_for(500ms);
+        // In isolation, the new processes pass their startup wait, and cannot found on their own.
+        for (const Node node : {1U, 2U}) {
+            for (const Node other : {0U, 3 - node}) world_.network().cut(node, other);
+            world_.start(node);
+        }
+        run_for(1s);
+        world_.on_turned = [&](Process& process) {
+            if (process.node == 0 && process.leads() && process.incarnation() != former)
+                world_.pause(0);
+        };
+        for (const Node node : {1U, 2U}) world_.network().mend(node, 0);
+        for (int ms = 0; ms < 5000 && !world_.stopped(0); ++ms) run_for(1ms);
+        world_.on_turned = {};
+    }
+    void step_while_holding(bool holds_hello_replies) {
+        const auto is_held = [&](const io::TransportEvent& event) {
+            const auto frame = frame_in(event);
+            if (!frame) return false;
+            if (std::holds_alternative<wire::HelloReply>(frame->body)) return holds_hello_replies;
+            const auto* body = std::get_if<wire::RaftFrame>(&frame->body);
+            const auto* reply = body ? std::get_if<raft::AppendReply>(&body->message) : nullptr;
+            return reply != nullptr && reply->match > group::CarriedState::index;
+        };
+        for (int ms = 0; ms < 15; ++ms) {
+            world_.resume(0);
+            run_for(0s);
+            world_.pause(0);
+            run_for(1ms);
+            for (io::TransportEvent& event : std::exchange(heir().inputs.arrived, {}))
+                (is_held(event) ? held : heir().inputs.arrived).push_back(std::move(event));
+        }
+    }
+};
+
+TEST(FirstCommit, IsCarriedOverIfTheSameIterationLosesTheQuorum) {
+    int resets = 0;
+    for (std::uint64_t seed = 0; seed < 4; ++seed) {
+        HeirBeforeFirstCommit trio(seed);
+        trio.world().run_for(Timing().heartbeat + 5ms);  // The heartbeat checks the quorum.
+        ASSERT_NO_FATAL_FAILURE(trio.release()) << seed;
+        if (!trio.reset) continue;
+        ++resets;
+        EXPECT_EQ(trio.acknowledged, 1) << seed;
+        trio.world().run_for(5s);
+        EXPECT_EQ(trio.holders_of("/new"), 3U) << seed;
+    }
+    EXPECT_GT(resets, 0);
+}
+
+TEST(FirstCommit, DropsTheFormerStateIfARivalPrevailsInTheSameIteration) {
+    int resets = 0;
+    for (std::uint64_t seed = 0; seed < 4; ++seed) {
+        HeirBeforeFirstCommit trio(seed);
+        // Turn the new processes into the lease holders of a rival that has won the split.
+        for (io::TransportEvent& event : trio.held) {
+            wire::Frame frame = *trio.frame_in(event);
+            auto* reply = std::get_if<wire::HelloReply>(&frame.body);
+            if (reply == nullptr || reply->standing.incarnation) continue;
+            wire::Standing& rival = reply->standing;
+            rival.incarnation = frame.header.incarnation = IncarnationId{7, 7};
+            rival.epoch = trio.heir().mailbox.status().epoch;
+            rival.quorum = rival.lease = true;
+            rival.leader = frame.header.sender;
+            rival.leader_endpoint = reply->self.endpoint;
+            rival.seniority = wire::Seniority{.size = 3, .verdict = wire::Verdict::stays};
+            std::get<io::FrameArrived>(event).bytes = wire::encode(frame);
+        }
+        ASSERT_NO_FATAL_FAILURE(trio.release()) << seed;
+        if (!trio.reset) continue;
+        ++resets;
+        EXPECT_FALSE(trio.reset->carries_state) << seed;
+    }
+    EXPECT_GT(resets, 0);
 }
 
 TEST(StateAccounted, DetectsARegistryThatVanishesWithoutALogLine) {

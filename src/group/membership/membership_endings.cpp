@@ -9,8 +9,14 @@ namespace quorate::group {
 
 /// Abandons the incarnation. This member takes a new id, but stays bound by the leases that it has
 /// granted: it supports no leader of another incarnation until they have expired. `successor`
-/// describes the incarnation that it is about to join, if any.
-void MembershipSubsystem::give_up(const std::string& why, const wire::Standing* successor) {
+/// describes the incarnation that it is about to join, if any. With `may_inherit`, it keeps its
+/// state for a new founding.
+void MembershipSubsystem::give_up(const std::string& why, const wire::Standing* successor,
+                                  bool may_inherit) {
+    // The first commit may have come since the last run(). The former state must not then be
+    // carried over in place of the newer one.
+    drop_former_state();
+    if (may_inherit) group_.inheritance = inherit(context_, group_, peers_, watch_);
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     const bool carries_state = group_.inheritance.has_value();
     const bool survives = carries_state || (!context_.options.spec.durable &&

@@ -200,7 +200,6 @@ void MembershipSubsystem::look_for_group() {
 }
 
 void MembershipSubsystem::on_heartbeat() {
-    drop_former_state();  // Otherwise a reset below could carry it over instead of the newer state.
     if (group_.raft) {
         leadership_transfer_.on_heartbeat();
         if (const auto finish = timings_.finish()) propose_(*finish);
@@ -266,8 +265,7 @@ void MembershipSubsystem::check_quorum() {
         group_.roster().size() <= context_.options.crowd)
         failure_detector_.suspect_disconnected_voters();
     if (const auto why = watch_.check_quorum()) {
-        group_.inheritance = inherit(context_, group_, peers_, watch_);
-        give_up(*why);
+        give_up(*why, nullptr, /*may_inherit=*/true);
     } else if (!watch_.has_quorum() && !context_.options.spec.durable &&
                !context_.options.spec.pair && watch_.why_overdue() &&
                majority_has_crashed(group_, peers_)) {

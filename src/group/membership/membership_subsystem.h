@@ -163,7 +163,8 @@ private:
     void run() override;
     void conclude() override { pair_.complete_requests(); }
     // ---- membership_endings.cpp ----
-    void give_up(const std::string& why, const wire::Standing* successor = nullptr);
+    void give_up(const std::string& why, const wire::Standing* successor = nullptr,
+                 bool may_inherit = false);
     void dissolve(const std::string& why);
     void refuse(const std::string& why, MemberId by = {});
     void store_refusal(io::Refusal refusal);
