@@ -5,8 +5,10 @@
 // declaring a public handle() for its type. The loop finds that function at compile time:
 //
 //   void handle(const io::Sync& command, const Intake& intake);   // `intake` is optional
-//   void handle(const wire::Header& from, const wire::Sync& frame);   // io::FrameArrived may
-//   follow void handle(const consensus::Resized& effect);
+//   void handle(const wire::Header& from, const wire::Sync& frame);
+//   void handle(const consensus::Resized& effect);
+//
+// A frame's handler may take the io::FrameArrived as a third parameter.
 #pragma once
 
 #include "group/core/services.h"

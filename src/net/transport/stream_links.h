@@ -84,9 +84,8 @@ public:
     void names_resolved();
 
     /// Writes queued frames, starts the dials that are due, and updates the poller. Returns the
-    /// time
-    /// at which the links need attention even if no socket is ready. Call it before each wait. It
-    /// derives all of this from the links' state, so no change to a link has to be announced.
+    /// time at which the links need attention even if no socket is ready. Call it before each wait.
+    /// It derives all of this from the links' state, so no change to a link has to be announced.
     base::Nanos prepare(base::Nanos now);
     /// Handles the results of the poller's last wait. Returns the number of links that were ready.
     std::size_t advance(base::Nanos now);
