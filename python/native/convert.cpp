@@ -261,6 +261,12 @@ void read(py::handle from, Duration& time, const char* what) {
     time = Duration(std::llround(std::clamp(seconds, -most, most) * 1e9));
 }
 
+void read(py::handle from, std::chrono::steady_clock::time_point& time, const char* what) {
+    Duration since_epoch{};
+    read(from, since_epoch, what);
+    time = std::chrono::steady_clock::time_point(since_epoch);
+}
+
 void read(py::handle from, Error& error, const char* what) {
     static constinit Class type("Error");
     type.check(from, what);

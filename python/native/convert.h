@@ -137,6 +137,7 @@ void read(py::handle from, Number& value, const char* what) {
 void read(py::handle from, std::string& text, const char* what);
 void read(py::handle from, Payload& data, const char* what);
 void read(py::handle from, Duration& time, const char* what);
+void read(py::handle from, std::chrono::steady_clock::time_point& time, const char* what);
 void read(py::handle from, Error& error, const char* what);
 void read(py::handle from, const Group*& group, const char* what);
 void read(py::handle from, LogSink& sink, const char* what);
