@@ -20,7 +20,7 @@ bool lease_awaits_registry(const io::LeaseSignals& signals) {
 template <class E>
 void complete_age(E& event, io::Clock& clock) {
     if constexpr (requires { event.age; }) {
-        if (event.received_ns != 0) event.age += clock.elapsed();
+        if (event.received_ns != 0) event.age = std::max(event.age + clock.boottime(), Duration{});
     }
 }
 

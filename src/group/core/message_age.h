@@ -2,7 +2,7 @@
 // it was sent, in microseconds modulo 2^48, which fits into spare bits of an ordered message.
 //
 // Only the component knows when it dispatches an event. So the worker posts the age minus its own
-// Moment::elapsed, and Group::Impl::deliver_next() adds the reading at the dispatch.
+// reading of CLOCK_BOOTTIME, and Group::Impl::deliver_next() adds the reading at the dispatch.
 #pragma once
 
 #include <algorithm>
@@ -40,7 +40,7 @@ inline Duration age_to_post(const Context& context, std::int64_t sent_ns, std::u
         if (passed > -base::GroupTime::longest_standstill)
             age = std::max<Nanos>(passed, is_bounded ? Nanos{} : age);
     }
-    return std::min(age, base::never) - context.time.elapsed;
+    return std::min(age, base::never) - io::boottime_at(context.time);
 }
 
 }  // namespace quorate::group

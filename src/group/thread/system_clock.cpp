@@ -152,6 +152,10 @@ io::Clock& machine_clock() {
     return *clock;
 }
 
+base::Nanos SystemClock::boottime() {
+    return read(CLOCK_BOOTTIME);
+}
+
 base::Nanos SystemClock::realtime() {
     return read(CLOCK_REALTIME);
 }

@@ -70,6 +70,7 @@ public:
     base::Moment now() override;
     base::Nanos monotonic() override { return read_monotonic(); }
     base::Nanos elapsed() override { return read_elapsed(); }
+    base::Nanos boottime() override;
     base::Nanos raw() override { return read_raw(); }
     base::Nanos realtime() override;
     base::Nanos action_time(ActionClock clock) override { return read_action_clock(clock); }
