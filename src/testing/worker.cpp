@@ -70,6 +70,11 @@ bool Worker::Mailbox::accept(Event& event) {
     return InprocMailbox::accept(event);
 }
 
+bool Worker::Mailbox::accept_run(io::MessageRun& run) {
+    if (run.outcomes() > 0) worker_.process_.report_commit();
+    return InprocMailbox::accept_run(run);
+}
+
 Worker::Worker(Process& process, const group::LoopOptions& options,
                const group::ComponentSide& component)
     : process_(process),

@@ -50,6 +50,7 @@ private:
     public:
         Mailbox(Worker& worker, const group::ComponentSide& component);
         bool accept(Event& event) override;
+        bool accept_run(io::MessageRun& run) override;
         Nanos component_silent_since() const override { return worker_.process_.silent_since(); }
         bool take_sign_of_life() override {
             const std::uint64_t signs = worker_.process_.signs_while_busy();
