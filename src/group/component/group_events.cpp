@@ -140,6 +140,7 @@ bool Group::Impl::deliver_from(const io::MessageRun& run, const Deliver& deliver
         });
         return true;
     }
+    const group::HeldBatch held = pending_.hold_front_run();
     Message message = run.message();
     pending_.pop_from_run();
     thread_->mailbox().taken_from_run(message);

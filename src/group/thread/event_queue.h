@@ -56,31 +56,37 @@ private:
     std::atomic<EventBatch*> top_{nullptr};
 };
 
-/// A popped event. It stays valid while this object lives, even if its handler pops further events.
-class HeldEvent {
+/// Keeps a batch from returning to the worker while this object lives.
+class HeldBatch {
 public:
-    HeldEvent(HeldEvent&& other) noexcept
-        : event_(other.event_),
-          batch_(std::exchange(other.batch_, nullptr)),
-          returned_(other.returned_) {}
-    HeldEvent& operator=(HeldEvent&&) = delete;
-    ~HeldEvent() {
+    HeldBatch(EventBatch& batch, ReturnedBatches& returned) : batch_(&batch), returned_(returned) {
+        ++batch.held;
+    }
+    HeldBatch(HeldBatch&& other) noexcept
+        : batch_(std::exchange(other.batch_, nullptr)), returned_(other.returned_) {}
+    HeldBatch& operator=(HeldBatch&&) = delete;
+    ~HeldBatch() {
         if (batch_ != nullptr && --batch_->held == 0 && batch_->queued == 0) returned_.add(batch_);
     }
 
+private:
+    EventBatch* batch_;
+    ReturnedBatches& returned_;
+};
+
+/// A popped event. It stays valid while this object lives, even if its handler pops further events.
+class HeldEvent {
+public:
     const Event& operator*() const { return event_; }
     Event& operator*() { return event_; }
 
 private:
     friend class EventQueue;
     HeldEvent(EventBatch& batch, ReturnedBatches& returned)
-        : event_(batch.events[batch.position]), batch_(&batch), returned_(returned) {
-        ++batch.held;
-    }
+        : event_(batch.events[batch.position]), batch_(batch, returned) {}
 
     Event& event_;
-    EventBatch* batch_;
-    ReturnedBatches& returned_;
+    HeldBatch batch_;
 };
 
 /// A FIFO queue of events, stored as a list of batches. Only the component's thread may use it.
@@ -100,6 +106,9 @@ public:
     const io::MessageRun* front_run() const {
         return first_->position == first_->events.size() ? &first_->run : nullptr;
     }
+    /// Keeps front_run() and its buffer alive. Let the result outlive any copy of the run's data,
+    /// so that the worker releases the last reference, and frees the buffer.
+    HeldBatch hold_front_run() { return {*first_, returned_}; }
     /// Removes the next event of front_run(), which may end the run's life.
     void pop_from_run() {
         first_->run.pop_front();
@@ -112,7 +121,8 @@ public:
     /// Returns the number of events that have ever been popped or extracted.
     std::size_t removed() const { return removed_; }
 
-    /// Returns whether `matches` is true for a queued event of type E, other than a RequestDone.
+    /// Returns whether `matches` is true for a queued event of type E, which must be neither
+    /// RequestDone nor Message.
     template <class E, class Predicate>
     bool contains(const Predicate& matches) const {
         for (const EventBatch* batch = first_; batch != nullptr; batch = batch->next) {
@@ -133,7 +143,7 @@ public:
 
 private:
     /// Updates the counts after an event was removed from `batch`. If no queued event remains,
-    /// unlinks the batch, and returns it to the worker unless a HeldEvent still refers to it.
+    /// unlinks the batch, and returns it to the worker unless a HeldBatch still refers to it.
     /// `previous` is the preceding batch, or null if `batch` is the first.
     void removed_from(EventBatch& batch, EventBatch* previous);
 
