@@ -475,7 +475,7 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
 }
 
 bool Proposer::awaits_first_attempts(RequestId first, std::size_t count) const {
-    for (RequestId serial = first; serial < first + count; ++serial) {
+    for (RequestId serial = first; serial - first < count; ++serial) {
         const PendingRequest* const request = requests_.find(serial);
         if (request == nullptr || request->component_request != serial || request->has_parts ||
             request->is_open)

@@ -234,5 +234,10 @@ TEST(Proposer, KeepsARequestRetryableWhileRetriesAreRefused) {
     EXPECT_TRUE(here.told<RequestDone>().empty()) << "it is under way";
 }
 
+TEST(Proposer, AwaitsNoForgedRequestWithTheHighestNumber) {
+    const Member here(1);
+    EXPECT_FALSE(here.proposer.awaits_first_attempts(~RequestId{0}, 1));
+}
+
 }  // namespace
 }  // namespace quorate::group
