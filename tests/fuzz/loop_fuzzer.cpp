@@ -57,6 +57,15 @@ struct Listener final : io::Transport {
 
 struct Component final : io::Mailbox {
     bool accept(Event&) override { return true; }
+    bool accept_run(io::MessageRun& run) override {
+        const std::size_t announced = run.data_bytes();
+        std::size_t copied = 0;
+        for (; run.events() > 0; run.pop_front()) {
+            if (!run.starts_with_outcome()) copied += run.message().data.str().size();
+        }
+        require(copied == announced, "a run is charged for the data that it delivers");
+        return true;
+    }
     void publish(const GroupStatus&) override {}
     void publish_lease(Nanos) override {}
     void publish_commit(std::uint64_t) override {}
@@ -179,8 +188,12 @@ io::Command Story::some_request() {
     switch (kind % 8) {
         case 0:
             return io::SendToGroup{request, data};
-        case 1:
-            return io::SendOrdered{request, data};
+        case 1: {
+            io::Inputs run;
+            for (RequestId i = 0; i <= request / 32; ++i)
+                run.add(io::SendOrdered{request + i, data});
+            return std::move(run.commands.front());
+        }
         case 2:
             return io::SendToLeader{request, data};
         case 3:

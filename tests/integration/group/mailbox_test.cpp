@@ -7,6 +7,8 @@
 #include <atomic>
 #include <thread>
 
+#include "tests/unit/group/message_runs.h"
+
 namespace quorate::group {
 namespace {
 
@@ -102,7 +104,7 @@ TEST_F(MailboxTest, descriptor_is_readable_while_a_flushed_batch_waits) {
 
 TEST_F(MailboxTest, commands_come_in_order_and_not_more_than_asked_for) {
     for (RequestId request = 1; request <= 5; ++request) {
-        mailbox_.push(io::SendOrdered{request, Payload(std::string("x"))});
+        mailbox_.push(io::SendToGroup{request, Payload(std::string("x"))});
     }
     io::Inputs inputs;
     const std::vector<io::Command>& taken = inputs.commands;
@@ -110,10 +112,43 @@ TEST_F(MailboxTest, commands_come_in_order_and_not_more_than_asked_for) {
     ASSERT_EQ(taken.size(), 3u);
     mailbox_.take(inputs, 3);
     ASSERT_EQ(taken.size(), 5u);
-    EXPECT_EQ(std::get<io::SendOrdered>(taken[0]).request, 1u);
-    EXPECT_EQ(std::get<io::SendOrdered>(taken[4]).request, 5u);
+    EXPECT_EQ(std::get<io::SendToGroup>(taken[0]).request, 1u);
+    EXPECT_EQ(std::get<io::SendToGroup>(taken[4]).request, 5u);
     mailbox_.take(inputs, 3);
     EXPECT_EQ(taken.size(), 5u);
+}
+
+TEST_F(MailboxTest, EachRequestOfARunCountsAgainstTheLimitOfATake) {
+    for (RequestId request = 1; request <= 5; ++request) {
+        mailbox_.push(io::SendOrdered{request, Payload(std::string("x"))});
+    }
+    for (const RequestId end : {4U, 6U}) {
+        io::Inputs inputs;
+        mailbox_.take(inputs, 3);
+        ASSERT_EQ(inputs.commands.size(), 1U);
+        EXPECT_EQ(std::get<io::SendOrdered>(inputs.commands[0]).end(), end);
+        EXPECT_EQ(mailbox_.waiting(), 6 - end);
+    }
+}
+
+TEST_F(MailboxTest, ARunTakesOnePlaceForEachMessageOrNoneAtAll) {
+    collect();
+    io::MessageRun first = run_of(std::vector<std::string>(max_events - 1, "x"), 1);
+    io::MessageRun second = run_of({"y", "z"});
+    ASSERT_TRUE(mailbox_.accept_run(first));
+    EXPECT_FALSE(mailbox_.accept_run(second));
+    EXPECT_EQ(second.events(), 2U) << "the worker must be able to post them one by one";
+    EXPECT_FALSE(readable());
+    EXPECT_EQ(mailbox_.flush(), max_events - 1) << "the number of committed requests";
+    EXPECT_TRUE(readable());
+
+    EventQueue queue(published_.returned_batches());
+    mailbox_.collect(queue, turns_);
+    ASSERT_EQ(queue.size(), 2 * (max_events - 1));
+    queue.pop_from_run();
+    mailbox_.taken_from_run(queue.front_run()->message());
+    EXPECT_TRUE(mailbox_.accept_run(second));
+    EXPECT_FALSE(mailbox_.post(numbered(1)));
 }
 
 TEST_F(MailboxTest, a_command_wakes_a_worker_that_sleeps_and_none_sleeps_over_one) {
@@ -134,8 +169,9 @@ TEST_F(MailboxTest, a_command_wakes_a_worker_that_sleeps_and_none_sleeps_over_on
         inputs.clear();
         mailbox_.take(inputs, 100);
         for (const io::Command& command : inputs.commands) {
-            ASSERT_EQ(std::get<io::SendOrdered>(command).request, taken_ + 1);
-            ++taken_;
+            const auto& run = std::get<io::SendOrdered>(command);
+            ASSERT_EQ(run.request, taken_ + 1);
+            taken_ = run.end() - 1;
         }
     }
     component.join();
@@ -157,7 +193,8 @@ TEST_F(MailboxTest, a_worker_that_sleeps_for_several_is_woken_by_the_last_of_the
         io::Inputs inputs;
         mailbox_.woke_up();
         mailbox_.take(inputs, 100);
-        ASSERT_EQ(inputs.commands.size(), 5u);
+        ASSERT_EQ(inputs.commands.size(), 1u);
+        ASSERT_EQ(std::get<io::SendOrdered>(inputs.commands[0]).end(), 6u);
     }
 }
 

@@ -154,6 +154,21 @@ TEST_F(ComponentThread, MessagesOfEveryKindMakeNoHeapCall) {
     }
 }
 
+TEST_F(ComponentThread, BurstsOfOrderedMessagesMakeNoHeapCall) {
+    constexpr std::size_t burst = 100;
+    ThreadCalls calls;
+    succeeded_ = received_ = 0;
+    for (std::size_t sent = burst; sent <= cycles; sent += burst) {
+        const CountCalls counting(calls);
+        for (std::size_t i = 0; i < burst; ++i)
+            ASSERT_TRUE(follower_.send_ordered(std::span(bytes_).first(64), count_success()));
+        ASSERT_TRUE(dispatch_until(
+            [&] { return HasFailure() || (succeeded_ == sent && received_ >= 3 * sent); }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+    EXPECT_EQ(calls.locks_without_inheritance, 0U);
+}
+
 TEST_F(ComponentThread, MirrorPublishesWithoutHeapCallsAndReadsWithoutLocks) {
     std::vector<std::byte> block(64 << 10);
     Mirror active(leader_, "pid", block.size());

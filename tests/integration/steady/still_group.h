@@ -63,6 +63,10 @@ private:
     };
     struct Mailbox final : io::Mailbox {
         bool accept(Event& event) override;
+        bool accept_run(io::MessageRun& run) override {
+            agreed += run.messages();
+            return true;
+        }
         void publish(const GroupStatus&) override {}
         void publish_lease(base::Nanos) override {}
         void publish_commit(std::uint64_t) override {}
