@@ -41,6 +41,43 @@ TEST(Numbered, LongLivedValueDoesNotRetainSlotsOfLaterValues) {
     EXPECT_EQ(requests.take(1), "a vote of an hour");
 }
 
+TEST(Numbered, ErasesExactlyTheValuesOfARange) {
+    for (std::uint64_t first = 0; first <= 12; ++first) {
+        for (std::uint64_t end = first; end <= 12; ++end) {
+            Numbered<std::uint64_t> numbered;
+            std::map<std::uint64_t, std::uint64_t> model;
+            for (const std::uint64_t number : {2U, 3U, 4U, 5U, 8U, 9U})
+                numbered.add(number, model[number] = 7 * number);
+            numbered.take(4);  // leaves an empty slot, whereas 6 and 7 have none
+            model.erase(4);
+
+            numbered.erase(first, end);
+            model.erase(model.lower_bound(first), model.lower_bound(end));
+            ASSERT_EQ(numbered.size(), model.size()) << first << " to " << end;
+            for (const auto& [number, value] : model) {
+                ASSERT_NE(numbered.find(number), nullptr);
+                EXPECT_EQ(*numbered.find(number), value);
+            }
+            for (std::uint64_t number = first; number < end; ++number)
+                EXPECT_EQ(numbered.find(number), nullptr);
+            if (model.empty()) continue;
+            EXPECT_EQ(numbered.lowest(), model.begin()->first);
+        }
+    }
+}
+
+TEST(Numbered, ErasedRangesLeaveNoSlotsBehindALongLivedValue) {
+    Numbered<int> requests;
+    requests.erase(0, 10);
+    requests.add(1, 0);
+    for (std::uint64_t first = 2; first < 10'000; first += 50) {
+        for (std::uint64_t i = 0; i < 50; ++i) requests.add(first + i, 0);
+        requests.erase(first, first + 50);
+        ASSERT_LT(requests.places(), 100U);
+    }
+    EXPECT_EQ(requests.size(), 1U);
+}
+
 /// Some numbers are added out of order, as happens with retried requests.
 TEST(Numbered, MatchesStdMapUnderRandomOperations) {
     Random random(20261221);
