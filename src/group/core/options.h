@@ -100,6 +100,10 @@ struct LoopOptions {
     /// The commit rate, in bytes per second, at which a leader starts to throttle catch-up
     /// replication (raft/pace.h).
     std::size_t busy_rate = raft::Options{}.busy_rate;
+    /// The limit on the bytes of entries in one Append. It is large enough to amortize the cost of
+    /// a frame, and small enough that a follower processes one Append while the leader writes the
+    /// next.
+    std::size_t append_bytes = 32 * 1024;
     /// The bytes of entries to apply per loop iteration. Further committed entries wait for the
     /// next iteration, so that a large backlog does not delay heartbeats.
     std::size_t applied_a_turn = 32 * 1024;

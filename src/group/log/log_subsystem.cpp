@@ -9,9 +9,6 @@
 namespace quorate::group {
 
 namespace {
-/// The limit on the bytes of entries in one Append. It is large enough to amortize the per-frame
-/// cost, and small enough that a follower processes one Append while the leader writes the next.
-constexpr std::size_t append_bytes = 32 * 1024;
 /// The limit on unacknowledged Appends per follower. It allows 4 MiB in flight, or 20 MiB/s at a
 /// round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
@@ -117,7 +114,7 @@ raft::Options LogSubsystem::raft_options(Nanos withhold_until) {
     options.clock_drift = member.clock_drift;
     options.withhold_until = withhold_until;
     options.seed = context_.random.next();
-    options.max_append_bytes = append_bytes;
+    options.max_append_bytes = context_.options.append_bytes;
     options.max_in_flight = appends_in_flight;
     options.max_uncommitted_bytes = member.uncommitted_bytes;
     options.busy_rate = context_.options.busy_rate;
