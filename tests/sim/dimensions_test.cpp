@@ -39,6 +39,29 @@ TEST(Dimensions, DrawValidOptionsUpToTheirExtremes) {
     EXPECT_EQ(seen, (std::set<std::string>{"delay", "rate", "size", "sync"}));
 }
 
+TEST(Dimensions, AllowingRunsChangesOnlyTheSeedsThatEnableThem) {
+    Dimensions others = default_dimensions;
+    others.runs = false;
+    std::size_t enabled = 0;
+    for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
+        Profile without = draw_packet_profile(seed);
+        Profile with = without;
+        draw_dimensions(without, seed, others);
+        draw_dimensions(with, seed, default_dimensions);
+        draw_run_limits(with, seed);
+        if (with.dimensions.runs) {
+            ++enabled;
+            continue;
+        }
+        ASSERT_EQ(with.describe(), without.describe());
+        ASSERT_EQ(with.weights, without.weights);
+        ASSERT_EQ(with.chaos, without.chaos);
+        ASSERT_EQ(with.user_machines, without.user_machines);
+    }
+    EXPECT_GT(enabled, 100U);
+    EXPECT_LT(enabled, 300U);
+}
+
 TEST(LinkModel, AQueueDelaysAndAPolicerDrops) {
     for (const Nanos queue : {0ms, 2000ms}) {
         Scheduler scheduler;

@@ -137,6 +137,23 @@ TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
     }
 }
 
+TEST(Seeds, TheFirstSeedsWithBurstsPassAndApplyLongRuns) {
+    for (const auto run : {run_seed, run_durable_seed, run_packet_seed}) {
+        Counters total;
+        const auto is_covered = [&] {
+            return total.long_follower_runs > 0 && total.long_runs > total.long_follower_runs &&
+                   total.long_command_runs > 0;
+        };
+        for (std::uint64_t seed = 5; total.seeds < runs(8) || !is_covered(); ++seed) {
+            ASSERT_LT(seed, 300U) << total.summary();
+            const Verdict verdict =
+                run(seed, {.dimensions = {.runs = true}, .only_dimensions = true});
+            EXPECT_TRUE(verdict.ok()) << verdict.describe();
+            total.add(verdict.counters);
+        }
+    }
+}
+
 TEST(Seeds, TheFirstSeedsWithALargeStatePass) {
     for (const auto run : {run_seed, run_durable_seed}) {
         for (std::uint64_t seed = 1, transfers = 0; transfers < runs(16); ++seed) {
@@ -151,6 +168,12 @@ TEST(Seeds, TheFirstSeedsWithALargeStatePass) {
 /// Returns the dimensions with which the seeds below have found their bugs.
 Dimensions without_standby() {
     return *parse_dimensions("size,fleet,links,disks,clocks,components,operator,state");
+}
+
+Dimensions without_runs() {
+    Dimensions dimensions = default_dimensions;
+    dimensions.runs = false;
+    return dimensions;
 }
 
 void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&)) {
@@ -248,7 +271,7 @@ TEST(Seeds, FramesMoveToTcpBeforeANarrowLinkBuildsAQueue) {
 }
 
 TEST(Seeds, TcpDoesNotRepeatDatagramsThatAreOnlyQueued) {
-    const Verdict verdict = run_packet_seed(1799062805, {.dimensions = default_dimensions});
+    const Verdict verdict = run_packet_seed(1799062805, {.dimensions = without_runs()});
     EXPECT_TRUE(verdict.ok() && !verdict.tcp_shortfall) << verdict.describe();
     EXPECT_EQ(verdict.counters.tcp_comparisons, 1U);
 }
@@ -330,35 +353,35 @@ TEST(Seeds, AStrayProcessEndsNoMemberOfALeaderlessGroup) {
 }
 
 TEST(Seeds, ARestartedMemberOfALeaderlessGroupAwaitsItsPeersBesideAStrayGroup) {
-    const Verdict verdict = run_packet_seed(1799062969, {.dimensions = default_dimensions});
+    const Verdict verdict = run_packet_seed(1799062969, {.dimensions = without_runs()});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
     EXPECT_EQ(verdict.counters.mistakes, 1U);
 }
 
 TEST(Seeds, ARestartedMemberTakesItsPlaceBackWhenASpareStops) {
-    const Verdict verdict = run_packet_seed(1799068388, {.dimensions = default_dimensions});
+    const Verdict verdict = run_packet_seed(1799068388, {.dimensions = without_runs()});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
     EXPECT_EQ(verdict.counters.mistakes, 1U);
 }
 
 TEST(Seeds, AnIsolatedSoleVoterTrustsItsWrongClockOnlyAfterEvictingTheOthers) {
-    expect_packet_seeds_pass({1799070189}, default_dimensions);
+    expect_packet_seeds_pass({1799070189}, without_runs());
 }
 
 TEST(Seeds, ALeaderWithoutUdpSurvivesItsBulkMessages) {
-    expect_packet_seeds_pass({1799070771}, default_dimensions);
+    expect_packet_seeds_pass({1799070771}, without_runs());
 }
 
 TEST(Seeds, AMemberThatRestartsAsATieBreakerLeavesTheElectorateWithItsJoin) {
-    expect_packet_seeds_pass({1799080131}, default_dimensions);
+    expect_packet_seeds_pass({1799080131}, without_runs());
 }
 
 TEST(Seeds, ALaggingFollowerMayRepeatTheSpareVotersOfALeaderThatHasJustDied) {
-    expect_packet_seeds_pass({1799085021}, default_dimensions);
+    expect_packet_seeds_pass({1799085021}, without_runs());
 }
 
 TEST(Seeds, AnObserverDoesNotDeposeBothContinuationsOfAPair) {
-    expect_packet_seeds_pass({1799103338}, default_dimensions);
+    expect_packet_seeds_pass({1799103338}, without_runs());
 }
 
 TEST(Seeds, ASoleVoterYieldsToARivalThatADelayedJoinRequestPutInItsRoster) {
@@ -366,20 +389,20 @@ TEST(Seeds, ASoleVoterYieldsToARivalThatADelayedJoinRequestPutInItsRoster) {
 }
 
 TEST(Seeds, ALateCopyOfALockRequestDoesNotFailItsPendingRetry) {
-    expect_packet_seeds_pass({1799138129}, default_dimensions);
+    expect_packet_seeds_pass({1799138129}, without_runs());
 }
 
 TEST(Seeds, AnAnswerMayPrecedeTheReportOfEventsDroppedUnderANewId) {
-    expect_packet_seeds_pass({1799900272}, default_dimensions);
+    expect_packet_seeds_pass({1799900272}, without_runs());
 }
 
 TEST(Seeds, AVoteBesideBulkDataPassesAfterLeadershipHasReturnedToARecoveredMember) {
-    const Verdict verdict = run_seed(1799950858, {.dimensions = default_dimensions});
+    const Verdict verdict = run_seed(1799950858, {.dimensions = without_runs()});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 
 TEST(Seeds, TheOperatorsOutageWaitsUntilARestartedMemberHoldsItsSeat) {
-    expect_packet_seeds_pass({1799951881}, default_dimensions);
+    expect_packet_seeds_pass({1799951881}, without_runs());
 }
 
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "raft/entry_bytes.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "wire/codec.h"
 
@@ -17,6 +18,13 @@ bool worth_a_look(raft::Index index) {
 
 std::uint64_t fingerprint_of(const Payload& state) {
     return digest_of(raft::Entry{.data = state, .configuration = nullptr});
+}
+
+std::size_t uncommitted_bytes_of(const raft::Raft& raft) {
+    std::size_t bytes = 0;
+    for (raft::Index index = raft.commit_index() + 1; index <= raft.log().last_index(); ++index)
+        bytes += raft::counted_bytes(raft.log().at(index));
+    return bytes;
 }
 }  // namespace
 
@@ -249,7 +257,9 @@ void Referee::look_at_role(Process& process) {
 
 void Referee::look_at_stamps(Process& process) {
     const raft::Raft& raft = *process.loop->raft();
-    const bool takes_proposals = raft.role() == raft::Role::leader && !raft.handing_on();
+    const bool takes_proposals = raft.role() == raft::Role::leader && !raft.handing_on() &&
+                                 !(profile_.dimensions.runs &&
+                                   uncommitted_bytes_of(raft) >= profile_.member.uncommitted_bytes);
     if (!takes_proposals || process.loop->finished()) return stamps_.rests(process.life);
     stamps_.leads(process.life, raft.term(), *process.loop->machine(), scheduler_.now());
 }

@@ -67,6 +67,12 @@ struct Counters {
     std::uint64_t leader_commands = 0;    ///< log entries from submit_as_leader()
     std::uint64_t proposals = 0;          ///< that completed with a reply or a refusal
     std::uint64_t numbered_commands = 0;  ///< calls of submit_once() whose outcome was checked
+    std::uint64_t bursts = 0;
+    static constexpr std::size_t long_run = 32;
+    std::uint64_t long_runs =
+        0;  ///< times that a member applied `long_run` or more entries as a run
+    std::uint64_t long_follower_runs = 0;
+    std::uint64_t long_command_runs = 0;
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
     std::uint64_t exempt_max_voters = 0;

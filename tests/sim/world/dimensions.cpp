@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 14> dimension_names = {{
+constexpr std::array<DimensionName, 15> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -34,6 +34,7 @@ constexpr std::array<DimensionName, 14> dimension_names = {{
     {&Dimensions::busy, "busy", 0},  // see draw_dimensions()
     {&Dimensions::budget, "budget", 0},
     {&Dimensions::once, "once", 0},
+    {&Dimensions::runs, "runs", 0},
 }};
 
 template <class Value>
@@ -252,6 +253,22 @@ std::optional<Dimensions> parse_dimensions(std::string_view text) {
     return parsed;
 }
 
+void draw_run_limits(Profile& profile, std::uint64_t seed) {
+    if (!profile.dimensions.runs) return;
+    base::Random random(seed ^ 0x11a175ULL);
+    MemberOptions& member = profile.member;
+    if (random.one_in(3)) member.mailbox_commands = 32 + random.below(200);
+    if (random.one_in(4)) member.mailbox_events = 16 + 4 * profile.machines + random.below(200);
+    if (random.one_in(3)) member.uncommitted_bytes = (64 << 10) + random.below(4000);
+    if (random.one_in(3)) profile.applied_a_turn = 100 + random.below(8000);
+    // A SendWindow needs pieces of 4 KiB, as for the chunks in draw_dimensions().
+    if (random.one_in(2)) profile.append_bytes = 4096 + random.below(8000);
+    if (!random.one_in(3)) return;
+    profile.compaction.after_entries = 20 + random.below(200);
+    profile.compaction.keep_entries = 5 + random.below(100);
+    profile.compaction.keep_entries_needed = 1000;
+}
+
 bool has_mistake(std::uint64_t seed, Dimensions allowed) {
     return allowed.mistakes && base::Random(seed ^ 0x09e2a702ULL).one_in(3);
 }
@@ -277,6 +294,8 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     on.budget = allowed.budget && profile.keeps_nodes && profile.spec.kind == Kind::coordinated;
     on.once = base::Random(seed ^ 0x02ce02ceULL).one_in(4) && allowed.once &&
               profile.spec.kind == Kind::coordinated;
+    base::Random runs_random(seed ^ 0x2a115ULL);
+    on.runs = runs_random.one_in(4) && allowed.runs && profile.spec.kind == Kind::coordinated;
     on.fleet &= !profile.outages;
     on.disks &= profile.spec.durable;
     if (profile.spec.kind != Kind::coordinated) on.clocks = on.components = false;
@@ -293,6 +312,10 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     if (on.disks) draw_disks(random, profile);
     if (on.clocks) draw_clocks(random, profile);
     if (on.components) draw_components(random, profile);
+    // A burst would saturate a narrow link for longer than the liveness bounds allow.
+    on.runs &= profile.links.bits_per_second == 0;
+    if (on.runs && runs_random.one_in(2))
+        profile.user_machines = std::max(profile.user_machines, 1U);
     // With tiny chunks, the time to send a snapshot would dominate every liveness bound. On a long
     // link, a SendWindow whose pieces are limited to less than 4 KiB can stay at one piece.
     profile.compaction.chunk_bytes =

@@ -29,6 +29,7 @@ struct Dimensions {
     bool busy = false;
     bool budget = false;
     bool once = false;  ///< replicas also call propose() and submit_once()
+    bool runs = false;
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -51,7 +52,8 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .readiness = true,
                                                .busy = true,
                                                .budget = true,
-                                               .once = true};
+                                               .once = true,
+                                               .runs = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);
@@ -59,6 +61,8 @@ std::optional<Dimensions> parse_dimensions(std::string_view text);
 /// Enables a random subset of `allowed` in `profile`, and draws their parameters. Never enables
 /// `operator` or `state`, which have profiles of their own (mistakes.h, large_state.h).
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed);
+/// Lowers some of the limits that split runs, if `profile` has the dimension `runs`.
+void draw_run_limits(Profile& profile, std::uint64_t seed);
 /// Returns whether the seed enables the dimension `operator`.
 bool has_mistake(std::uint64_t seed, Dimensions allowed);
 /// Returns whether the seed enables the dimension `state`.

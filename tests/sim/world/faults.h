@@ -22,6 +22,10 @@ public:
     void freeze();
     /// Ends the faults of one machine, but not those of its links.
     void revive(Node node);
+    /// Isolates a machine for a while, mostly the leader. Does nothing after freeze().
+    void isolate_now() {
+        if (!over_) isolate();
+    }
     /// Everything is mended, nobody stopped, and everybody runs.
     void end();
     /// A process ended by itself: it comes back.

@@ -51,6 +51,10 @@ struct Process {
     std::uint16_t base_level = 0;             ///< group::LoopOptions::base_level()
     std::optional<Nanos> stated_clock_error;  ///< MemberOptions::clock_error
 
+    // The run of log entries that the member has applied last, or is about to apply.
+    raft::Index run_ends_at = 0;
+    std::size_t run_length = 0;
+
     // A loop that wakes up for nothing again and again.
     Nanos idle_since{};
     std::uint32_t idle_turns = 0;

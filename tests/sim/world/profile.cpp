@@ -131,6 +131,14 @@ void draw_retiming(base::Random& random, Profile& profile) {
     profile.other_timing = fast;
 }
 
+std::string describe_run_limits(const Profile& profile) {
+    return ", mailbox_commands " + std::to_string(profile.member.mailbox_commands) +
+           ", mailbox_events " + std::to_string(profile.member.mailbox_events) +
+           ", uncommitted_bytes " + std::to_string(profile.member.uncommitted_bytes) +
+           ", append_bytes " + std::to_string(profile.append_bytes) + ", applied_a_turn " +
+           std::to_string(profile.applied_a_turn);
+}
+
 }  // namespace
 
 bool has_user_machines(std::uint64_t seed) {
@@ -305,6 +313,7 @@ std::string Profile::describe() const {
            (lans > 0 ? ", " + std::to_string(lans) + " networks" : "") +
            (weather.passes_datagrams ? "" : ", UDP blocked") +
            (dimensions.any() ? ", dimensions " + dimensions.describe() + links.describe() : "") +
+           (dimensions.runs ? describe_run_limits(*this) : "") +
            (sync_time > 0s ? ", worn disks sync in " + ms(sync_time) : "");
 }
 

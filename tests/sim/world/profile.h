@@ -64,6 +64,7 @@ struct Profile {
                                           .lost_observers_for = std::chrono::seconds(2)};
     std::size_t crowd = group::LoopOptions{}.crowd;
     std::size_t busy_rate = group::LoopOptions{}.busy_rate;
+    std::size_t append_bytes = group::LoopOptions{}.append_bytes;
     std::size_t applied_a_turn = group::LoopOptions{}.applied_a_turn;
     std::size_t sent_a_turn = group::LoopOptions{}.sent_a_turn;
     std::size_t copied_a_turn = group::LoopOptions{}.copied_a_turn;

@@ -286,10 +286,24 @@ void ReplicaHost::submit(MachineRecord& machine) {
     const std::string command =
         compose_message(submits_new_commands ? 'N' : 'c', life_, ++submitted_, random_.below(200));
     if (submits_typos && random_.one_in(4)) machine.typos[command] = {world_.scheduler().now()};
+    issue_command(machine, command, submits_as_leader && random_.one_in(process_.leads() ? 2 : 8));
+}
+
+void ReplicaHost::submit_burst(MachineRecord& machine, std::span<const std::size_t> sizes,
+                               bool as_leader) {
+    if (!replica(machine).accepts_commands()) return;
+    for (const std::size_t bytes : sizes) {
+        // A snapshot holds only so many replies. The other half is for the other requests.
+        if (requests_.size() >= group::RecentReplies::max_count / 2) return;
+        issue_command(machine, compose_message('c', life_, ++submitted_, bytes), as_leader);
+    }
+}
+
+void ReplicaHost::issue_command(MachineRecord& machine, const std::string& command,
+                                bool as_leader) {
     const consensus::AddressedCommand addressed{machine.name, command};
     std::string bytes(addressed.size(), '\0');
     addressed.write(bytes.data());
-    const bool as_leader = submits_as_leader && random_.one_in(process_.leads() ? 2 : 8);
     issue(
         io::SendOrdered{
             .data = Payload(std::move(bytes)), .as_leader = as_leader, .for_machine = true},

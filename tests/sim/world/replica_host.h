@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -71,6 +72,8 @@ public:
     bool is_open(const MachineRecord& machine) const { return open_.contains(machine.name); }
     // The following functions require an open replica.
     void submit(MachineRecord& machine);
+    /// Submits commands of these sizes at once, so that they form runs.
+    void submit_burst(MachineRecord& machine, std::span<const std::size_t> sizes, bool as_leader);
     void propose(MachineRecord& machine);
     /// Submits a command of one of a few sources that all hosts share. Its number is mostly the
     /// next one that this replica knows of, and sometimes an earlier or a later one.
@@ -126,6 +129,7 @@ private:
         std::optional<RequestDone> deferred =
             {};  ///< the outcome that Replicas::defers() has taken
     };
+    void issue_command(MachineRecord& machine, const std::string& command, bool as_leader);
     void submit_numbered(MachineRecord& machine, const std::string& source, std::uint64_t sequence);
     void note_running_checkpoints();
     /// Returns whether the command at `index` is a duplicate whose original a running checkpoint

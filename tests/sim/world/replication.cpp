@@ -84,6 +84,18 @@ void Replication::act(Process& process) {
     }
 }
 
+bool Replication::submit_burst(const Process& process, std::span<const std::size_t> sizes,
+                               bool as_leader) {
+    const auto host = hosts_.find(process.life);
+    if (host == hosts_.end()) return false;
+    MachineRecord& machine = machines_[random_.below(machines_.size())];
+    if (!host->second->is_open(machine)) return false;
+    // Each injected exception may cause a replay, so a long burst would take quadratic time.
+    if (injects_faults_) sizes = sizes.first(std::min<std::size_t>(sizes.size(), 16));
+    host->second->submit_burst(machine, sizes, as_leader);
+    return true;
+}
+
 void Replication::applies_entry(const Process& process) {
     for (MachineRecord& machine : machines_) {
         const auto* const stored = process.loop->machine()->user_machines().find(machine.name);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "tests/sim/rules/lease_has_data.h"
@@ -27,6 +28,9 @@ public:
     void applies_entry(const Process& process);
     /// Returns true if `event` is the outcome of one of this workload's requests.
     bool take(Process& process, const Event& event);
+    /// Submits commands of these sizes to one machine. Returns false if the process has no replica
+    /// of the machine that this function draws.
+    bool submit_burst(const Process& process, std::span<const std::size_t> sizes, bool as_leader);
     /// Ends the random requests and the injected faults.
     void calm_down();
     /// Gives every member replicas and a mirror. Throws RuleBroken unless all of them converge and

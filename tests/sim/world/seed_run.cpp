@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "tests/sim/rules/link_order.h"
 #include "tests/sim/world/bulk_load.h"
+#include "tests/sim/world/bursts.h"
 #include "tests/sim/world/busy_components.h"
 #include "tests/sim/world/default_settling.h"
 #include "tests/sim/world/faults.h"
@@ -103,6 +104,7 @@ public:
         faults_.begin();
         pair_faults_.begin();
         busy_.begin();
+        bursts_.begin();
         hostile_.begin();
         operator_.begin();
         clients_.begin();
@@ -188,6 +190,7 @@ private:
     PairFaults pair_faults_{world_, seed_};
     Readiness readiness_{world_, seed_};
     BusyComponents busy_{world_, seed_};
+    Bursts bursts_{world_, workload_, replication_, faults_, seed_};
     TimeServices time_services_{world_, seed_};
     std::optional<LinkModel> links_;
     StopWatch stops_;
@@ -271,6 +274,9 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
             verdict.counters.exempt_surplus = profile.has_surplus_machine() ? 1 : 0;
             verdict.counters.exempt_max_voters = profile.limits_voters() ? 1 : 0;
         }
+        // The phases above have no bursts, and their deadlines assume the usual limits.
+        draw_run_limits(profile, seed);
+        verdict.profile = profile.describe();
         SeedRun<SettlingRule> run(profile, seed, options, verdict.counters);
         play_phases(run, verdict);
         verdict.tcp_shortfall = run.tcp_shortfall();

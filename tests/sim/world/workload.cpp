@@ -93,6 +93,12 @@ io::Command Workload::ordered_message(Process& process) {
     return io::SendOrdered{0, message('o', process)};
 }
 
+io::Command Workload::ordered_message(const Process& process, std::size_t bytes, bool as_leader) {
+    bytes = std::min(bytes, world_.profile().member.message_bytes);
+    return io::SendOrdered{0, Payload(compose_message('o', process.life, ++number_, bytes)),
+                           as_leader};
+}
+
 io::Command Workload::bulk_message(const Process& process) {
     return io::SendToGroup{0, Payload(compose_message('g', process.life, ++number_,
                                                       world_.profile().member.message_bytes))};

@@ -29,6 +29,7 @@ public:
     void calm_down() { calm_ = true; }
 
     io::Command ordered_message(Process& process);
+    io::Command ordered_message(const Process& process, std::size_t bytes, bool as_leader);
     io::Command direct_message(const Process& process, MemberId to) {
         return io::SendToMember{0, to, message('m', process)};
     }

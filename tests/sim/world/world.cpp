@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "codec/snapshot_image.h"
 #include "storage/file_names.h"
 #include "storage/startup.h"
 #include "tests/sim/rules/rule_broken.h"
@@ -82,6 +83,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
     if (!profile_.drains) options.drain_timeout = {};
     options.crowd = profile_.crowd;
     options.busy_rate = profile_.busy_rate;
+    options.append_bytes = profile_.append_bytes;
     options.applied_a_turn = profile_.applied_a_turn;
     options.sent_a_turn = profile_.sent_a_turn;
     options.copied_a_turn = profile_.copied_a_turn;
@@ -107,6 +109,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
     };
     options.probe.applied = [this, self](std::uint64_t, const raft::Entry& entry) {
         referee_.applied(*self, entry);
+        count_if_in_long_run(*self, entry);
         if (on_entry) on_entry(*self);
     };
     options.probe.gives_up = [this, self] { referee_.gives_up(*self); };
@@ -363,6 +366,23 @@ void World::count_if_packed(const Payload& bytes) {
     const auto* frame = std::get_if<wire::Frame>(&decoded);
     const auto* raft = frame != nullptr ? std::get_if<wire::RaftFrame>(&frame->body) : nullptr;
     if (raft != nullptr && raft->is_packed) ++counters_.packed;
+}
+
+/// The probe sees all entries of a run before the state machine applies the first. So an entry
+/// continues a run if the state machine has yet to apply the entry before it.
+void World::count_if_in_long_run(Process& process, const raft::Entry& entry) {
+    const bool continues = entry.index == process.run_ends_at + 1 &&
+                           process.loop->machine()->applied() < process.run_ends_at;
+    process.run_length = continues ? process.run_length + 1 : 1;
+    process.run_ends_at =
+        codec::changes_state(entry, profile_.role_of(process.node)) ? entry.index : 0;
+    consensus::OrderedMessage message;
+    if (process.run_length != Counters::long_run ||
+        !consensus::read_ordered_bytes(entry.data, message))
+        return;
+    ++counters_.long_runs;
+    if (!process.leads()) ++counters_.long_follower_runs;
+    if (message.for_machine) ++counters_.long_command_runs;
 }
 
 void World::plan_turn(Process& process, Nanos when) {
