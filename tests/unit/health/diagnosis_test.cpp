@@ -78,7 +78,7 @@ TEST(Diagnosis, ReportsEachFaultAsItsOwnKind) {
     expect({"other_leader"}, [](It& it) { it.status.other_leader = "dan at tcp://d:1"; });
     expect({"members_missing"}, [](It& it) { it.status.members[2].alive = false; });
     expect({"member_silent"}, [](It& it) {
-        it.status.members.push_back({.name = "dan", .role = Role::observer});
+        it.status.members.push_back({.id = {}, .name = "dan", .role = Role::observer});
         it.status.members.back().alive = false;
     });
     expect({"member_refused"}, [](It& it) { it.missing_members = {{"dan", "tcp://d:1", "size"}}; });
