@@ -301,10 +301,14 @@ void GroupLoop::check_skipped_subsystems(const std::function<std::uint64_t()>& o
         };
         for (std::size_t kind = 0; kind < effects.size(); ++kind)
             QUORATE_CHECK(before.at(kind) == after.at(kind), would_have(effects.at(kind)));
-        // A time that is converted from another clock moves slightly with each conversion.
-        QUORATE_CHECK(
-            context.timers.next_wake_up() + std::chrono::milliseconds(1) >= timers.next_wake_up(),
-            would_have("armed an earlier timer"));
+        // A time that is converted from another clock moves with each conversion, by several per
+        // cent while the clock is slewed. Context::arm_unslewed() covers that with a second timer.
+        Nanos runs_at = timers.next_wake_up();
+        if (&skipped == &impl_->sessions_)
+            runs_at = std::min(runs_at, timers.at(Timer::session_watch));
+        if (&skipped == &impl_->lease_) runs_at = std::min(runs_at, timers.at(Timer::component));
+        QUORATE_CHECK(context.timers.next_wake_up() + std::chrono::milliseconds(1) >= runs_at,
+                      would_have("armed an earlier timer"));
         context.timers = timers;
     }
 }
