@@ -200,7 +200,7 @@ public:
     /// - refused: the outcome is not yes. RequestDone::poll names the VoteResult, as it does on success.
     /// - unknown_outcome: the poll may be open or decided. retry() opens no second poll. It fails with
     ///   too_late once 1,024 later polls have closed.
-    /// - reply_lost: the proposal has passed. This also occurs if this member was evicted at the decision.
+    /// - reply_lost: the proposal has passed. This also occurs if this member had left or was evicted at the decision.
     /// - would_block: the poll was not opened. Once it is open, no limit can reject the command.
     Request propose(std::string command, VoteOptions options = {}, Completion done = {});
     /// Repeats a command or proposal that ended with unknown_outcome, like Group::retry(). It is applied

@@ -513,7 +513,8 @@ void ReplicaHost::check_outcome(const RequestDone& tagged, const RequestDone& do
     }
     const bool has_expired =
         machine.history.age_of(in, done.index) > Nanos(group::RecentReplies::max_age_ns);
-    const bool is_orphaned = request.command.starts_with('P') && evictions > request.evictions;
+    const bool is_orphaned =
+        request.command.starts_with('P') && (evictions > request.evictions || process_.leaving);
     const bool is_explained =
         done.error->code == ErrorCode::machine_failed || has_unrecorded_failure(done)
             ? machine.threw_for.contains(request.command)
