@@ -56,7 +56,10 @@ public:
         if constexpr (std::is_convertible_v<T, Payload>) {
             payload_ = implicitly<Payload>(std::forward<T>(bytes));
             view_ = payload_.view();
-        } else if constexpr (std::is_convertible_v<T, std::string_view> && !std::is_same_v<T, std::string>) {
+        } else if constexpr (std::is_same_v<T, std::string>) {
+            view_ = bytes;
+            movable_ = &bytes;
+        } else if constexpr (std::is_convertible_v<T, std::string_view>) {
             view_ = implicitly<std::string_view>(std::forward<T>(bytes));
         } else if constexpr (std::is_convertible_v<T, std::string>) {
             text_ = implicitly<std::string>(std::forward<T>(bytes));
@@ -90,11 +93,13 @@ private:
     Payload take() {
         if (payload_.size() > 0) return std::move(payload_);
         if (view().size() <= preallocated_message_bytes) return {view(), nullptr};
+        if (movable_ != nullptr) return Payload(std::move(*movable_));
         return Payload(text_.empty() ? std::string(view_) : std::move(text_));
     }
 
     // The bytes are in text_ or, if that is empty, in view_, which refers to payload_ or to the caller's memory.
     std::string_view view_;
+    std::string* movable_ = nullptr;  // the caller's rvalue; a short one stays there, so that the request frees nothing
     std::string text_;
     Payload payload_;
 };
