@@ -34,7 +34,10 @@ std::optional<Switchovers> StallWatch::correct(const Switchovers& history,
     auto entry = std::ranges::find_if(history, [this](const Switchover& each) {
         return each.token == stall_->token && each.time_ms == stall_->time_ms;
     });
-    if (entry != history.end() && ++entry == history.end()) return std::nullopt;
+    if (entry != history.end()) {
+        ++entry;
+        if (entry == history.end()) return std::nullopt;
+    }
     // The stall of a standby can only interrupt another member's activation, by costing the quorum.
     if (entry == history.end() || entry->cause != Cause::partition ||
         (entry->from != name && entry->from != entry->to)) {

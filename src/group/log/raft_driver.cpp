@@ -133,7 +133,8 @@ void RaftDriver::apply_all(const raft::Entries& entries) {
         consensus::RunTail tail;
         do {
             if (probe) probe(next->index, *next);
-        } while (++next != entries.end() && next->kind == first.kind && next->term == first.term &&
+            ++next;
+        } while (next != entries.end() && next->kind == first.kind && next->term == first.term &&
                  tail.extend(first.data, next->data));
         apply(first, tail);
     }
