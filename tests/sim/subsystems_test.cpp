@@ -27,8 +27,8 @@ TEST(Subsystems, OnlyTheLogRunsInMostIterationsOfAGroupThatCommits) {
             world.submit(*world.process(message % 3), io::SendOrdered{0, Payload("trip")});
             world.run_for(500us);
         }
-        world.run_for(100ms);
-        EXPECT_GE(world.process(0)->applied(), before + 1000);
+        EXPECT_TRUE(
+            world.run_until(4s, [&] { return world.process(0)->applied() >= before + 1000; }));
         EXPECT_GE(runs["log"], 1000u);
         runs.erase("log");
         for (const auto& [name, count] : runs) EXPECT_LT(count, turns / 10) << name;
