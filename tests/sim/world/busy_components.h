@@ -24,6 +24,10 @@ public:
     /// Hangs a component of a settled group that has the lease, or is about to get it. Throws
     /// RuleBroken unless the lease stays or moves as documented. Returns false if it did nothing.
     bool run_drill();
+    /// Waits until the lease, if a member holds it, has returned to the highest priority.
+    void await_priorities() {
+        if (find_holder() != nullptr) await_preferred_holder();
+    }
     /// Makes the components ignore the registry from now on.
     void stop_reading();
 

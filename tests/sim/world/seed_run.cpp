@@ -136,13 +136,15 @@ public:
         if (has_drills) drills.run();
         replication_.converge();
         if (busy_.run_drill()) settle();
+        // A durable group is left out, because its disks stall for longer than the vote's timeout.
+        const bool votes_beside_bulk = profile_.dimensions.components && !profile_.spec.durable;
+        // A member that has just become ready may take over, and a transfer fails a vote's request.
+        if (votes_beside_bulk && profile_.dimensions.readiness) busy_.await_priorities();
         // The following phases replace the hooks through which the components dispatch.
         busy_.stop_reading();
         if (profile_.lease_needs_data) replication_.close_all();
         put_back_.run();
-        // A durable group is left out, because its disks stall for longer than the vote's timeout.
-        if (profile_.dimensions.components && !profile_.spec.durable)
-            vote_beside_bulk(world_, workload_, seed_);
+        if (votes_beside_bulk) vote_beside_bulk(world_, workload_, seed_);
         if (profile_.has_incidents()) Incidents(world_, seed_).run();
         if (has_drills && !world_.referee().is_dismissed()) drills.make_false_statement();
     }
