@@ -90,7 +90,9 @@ endif()
 
 configure_file(${PROJECT_SOURCE_DIR}/include/quorate/version.h.in ${PROJECT_BINARY_DIR}/include/quorate/version.h @ONLY)
 
-include(GNUInstallDirs)
+if(QUORATE_INSTALL)
+  include(GNUInstallDirs)  # Its cache variables would also apply to a parent project.
+endif()
 # quorate_public_headers(TARGET SCOPE) adds the include paths for <quorate/...> and the C++20 requirement to TARGET.
 function(quorate_public_headers target scope)
   target_include_directories(${target} ${scope} $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
