@@ -68,6 +68,8 @@ private:
         profile.observers_keep_data = observer_keeps_data;
         profile.machines = 4;
         profile.beacon = beacon;
+        profile.disks_stall =
+            false;  // A stall of up to 3 s would delay the commit of a new address.
         return profile;
     }
 
