@@ -173,9 +173,11 @@ def test_a_stalled_replica_appears_in_the_status_and_in_the_metrics_that_alerts_
     assert (machine.name, machine.command_bytes, machine.replicas[0].lag_bytes) == ("table", 48, 48)
     assert machine.replicas[0].problem.startswith("stalled")
     rules = (pathlib.Path(__file__).parents[2] / "packaging/alerts.yml").read_text()
-    names = re.findall(r"quorate_(?:machine|replica)_\w+", rules)
+    assert 'finding="replica_problem"' in rules
     text = quorate.prometheus_text("feeder.A", anna.metrics())
-    assert names and all(re.search(name + r'\{.*machine="table".*\} [1-9]', text) for name in names)
+    assert re.search(r'quorate_finding\{(?=.*finding="replica_problem").*machine="table".*\} 1', text)
+    for name in "quorate_machine_command_bytes", "quorate_machine_command_limit_bytes", "quorate_replica_problem":
+        assert re.search(name + r'\{.*machine="table".*\} [1-9]', text)
 
 
 def test_the_status_command_and_the_status_page_show_a_stalled_replica(plant: Plant) -> None:
