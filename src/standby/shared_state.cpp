@@ -15,6 +15,7 @@ using namespace std::chrono_literals;
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
+constexpr Duration longest_history_pause = 16 * before_retry;
 /// A group reset can lose the operator's settings. This constant limits how long the program's
 /// activation waits for other members to rejoin and restore them (see end_wait_for_orders()). The
 /// time allows for one retried connection and one retried registry write.
@@ -249,7 +250,10 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     if (has_new_control) merge_control();
     kept_.update(now);
     const bool has_new_history = read(history_node_);
-    if (has_new_history) merge_history();
+    if (has_new_history) {
+        merge_history();
+        history_pause_ = next_history_write_at_ = {};
+    }
     if (may_lose_orders_) begin_wait_for_orders(now, status);
     // One member's file may lack an order that another member is about to restore.
     const bool has_all_orders = has_new_control && control_node_.ordered_at != 0;
@@ -270,12 +274,14 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
         rewrite_control(now,
                         encode(Control{control_.maintenance, {}, control_.keys, control_.stamps}));
+    } else if (now < next_history_write_at_) {
+        return;
     } else if (history_node_.is_outdated) {
-        write(now, history_node_, history_node_.data);
+        write_history(now, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
         write_activations(now);
     } else if (const std::optional<Switchovers> corrected = stalls_.correct(history_, name_)) {
-        write(now, history_node_, encode(*corrected));
+        write_history(now, encode(*corrected));
     }
 }
 
@@ -313,7 +319,15 @@ void SharedState::write_activations(Duration now) {
         }
         append(history, std::move(entry));
     }
-    write(now, history_node_, encode(history));
+    write_history(now, encode(history));
+}
+
+/// Doubles the pause until the node changes. The history has several kilobytes, so retries at a
+/// fixed rate can fill a slow link and keep every attempt from committing.
+void SharedState::write_history(Duration now, std::string data) {
+    history_pause_ = std::clamp(2 * history_pause_, before_retry, longest_history_pause);
+    next_history_write_at_ = now + history_pause_;
+    write(now, history_node_, std::move(data));
 }
 
 void SharedState::write(Duration now, const KnownNode& node, std::string data) {

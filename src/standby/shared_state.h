@@ -99,6 +99,7 @@ private:
     void write(Duration now, const KnownNode& node, std::string data);
     bool needs_no_record(const Switchover& entry) const;
     void write_activations(Duration now);
+    void write_history(Duration now, std::string data);
     bool was_reactivated(FencingToken token) const;
     void remember(FencingToken token, const Ending& ending, bool overwrites);
 
@@ -133,6 +134,8 @@ private:
     std::deque<Activation> unrecorded_;
     StallWatch stalls_;
     Duration next_write_at_{};
+    Duration history_pause_{};
+    Duration next_history_write_at_{};
 };
 
 }  // namespace quorate::standby

@@ -401,6 +401,10 @@ TEST(Seeds, AVoteBesideBulkDataPassesAfterLeadershipHasReturnedToARecoveredMembe
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 
+TEST(Seeds, RetriedWritesOfTheHistoryDoNotFillASlowLink) {
+    expect_packet_seeds_pass({1799570485}, without_runs());
+}
+
 TEST(Seeds, TheOperatorsOutageWaitsUntilARestartedMemberHoldsItsSeat) {
     expect_packet_seeds_pass({1799951881}, without_runs());
 }
