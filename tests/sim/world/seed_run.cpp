@@ -129,7 +129,11 @@ public:
         faults_.end();
         if (profile_.links.mtu_hole) world_.run_for(10s);  // TCP has backed off
         settling_.run();
+        const auto readiness_changes = world_.counters().readiness_changes;
         readiness_.make_all_ready();
+        // The leader refuses a transfer to a member until it has heard that the member is ready.
+        if (world_.counters().readiness_changes != readiness_changes)
+            world_.run_for(profile_.slowest_timing().election_max);
         const auto settle = [this] { settling_.run(); };
         PairDrills drills(world_, seed_, settle);
         const bool has_drills = profile_.spec.pair && !profile_.outages;
