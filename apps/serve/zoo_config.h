@@ -24,7 +24,7 @@ struct ZooConfig {
     EnsembleConfig ensemble;
     std::uint64_t id = 0;  ///< this server's id, from `myid`; 0 for a standalone server
     std::string metrics;   ///< where to serve Prometheus metrics: HOST:PORT, or "off"
-    /// One sentence for each setting that has doubtful syntax, is ignored, or is set more than once
+    /// One warning for each setting that has doubtful syntax, is ignored, or is set more than once.
     std::vector<std::string> warnings;
 };
 

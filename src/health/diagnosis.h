@@ -22,7 +22,7 @@ struct Kind {
     std::string_view severity() const { return is_critical ? "critical" : "warning"; }
 };
 
-/// The texts are sentences without their full stop. They contain members' text unescaped.
+/// The messages have no final full stop, and may quote unescaped text from members.
 struct Finding {
     const Kind* kind = nullptr;
     std::string cause;

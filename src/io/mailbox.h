@@ -43,7 +43,7 @@ enum class Needs : std::uint8_t {
     leader,        ///< It is also queued while this member joins its first incarnation.
 };
 
-/// What an open request waits for. That determines its error if the incarnation or the member ends.
+/// The event that an open request awaits. It selects the request's error at a reset or a stop.
 enum class Wait : std::uint8_t {
     leader,    ///< It is queued, and so has had no effect.
     commit,    ///< Its command may be in the log.

@@ -25,7 +25,7 @@ class SessionSubsystem;
 class StatusSubsystem;
 class VotingSubsystem;
 
-/// What the loop adds to a request.
+/// The data that the loop passes to a request's handler together with the request.
 struct Intake {
     StagedCopy* staged = nullptr;  ///< The copy of a large request's data, or null.
     Nanos deadline = base::never;  ///< The request's deadline if it was queued; otherwise never.

@@ -1,5 +1,5 @@
-// The part of GroupLoop that tells the subsystems when the member, an incarnation or a leadership
-// begins or ends.
+// The part of GroupLoop that notifies the subsystems when the member, an incarnation or a
+// leadership begins or ends.
 #include "group/loop/loop_impl.h"
 
 #include "codec/snapshot_image.h"

@@ -259,7 +259,7 @@ private:
         IncarnationId into;
     };
     std::optional<Superseded> superseded_;
-    bool state_survives_ = false;  ///< What give_up() has decided, for the Farewells.
+    bool state_survives_ = false;  ///< Set by give_up(), and sent in the Farewells.
     /// The time from which is_overruled() measures how long a lease-holding leader's log has
     /// conflicted with this member's committed entries. Each call that cannot confirm such a
     /// conflict sets it to the current time.
