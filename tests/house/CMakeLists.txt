@@ -12,6 +12,10 @@ set_tests_properties(house.words PROPERTIES LABELS house)
 add_test(NAME house.options COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_options.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.options PROPERTIES LABELS house)
 
+# The manual's tables of options are current.
+add_test(NAME house.option_reference COMMAND ${PROJECT_SOURCE_DIR}/script/option_reference --check)
+set_tests_properties(house.option_reference PROPERTIES LABELS house)
+
 add_test(NAME house.real_time_table COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_real_time_table.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.real_time_table PROPERTIES LABELS house)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that the table of options has a row for each field of the option structs, and that the C guide names each row.
+"""Checks that the table of options has a row for each field of the option structs.
 
 Usage: check_options.py REPOSITORY; prints each difference and exits 1 if there is one."""
 
@@ -37,11 +37,6 @@ def main(root: pathlib.Path) -> int:
     wrong += [f"CoordinatorOptions and MemberOptions differ in {name}"
               for name in (fields_of(headers, "CoordinatorOptions") - {"component"}) ^
               (fields_of(headers, "MemberOptions") - NOT_FLAT)]
-    guide = (root / "docs/how-to/c.md").read_text().split("\n## Options\n")[1].split("\n## ")[0]
-    first_cells = " ".join(re.findall(r"^\| ([^|]+)", guide, re.MULTILINE))
-    wrong += [f"docs/how-to/c.md and {TABLE} differ in {name}"
-              for name in set(re.findall(r"`(\w+)`", first_cells)) ^
-              {*re.findall(r'\.c = "(\w+)"', table), "coordinator_data_dir"}]
     print("\n".join(sorted(wrong)) or f"{len(fields)} fields are described")
     return 1 if wrong else 0
 
