@@ -9,6 +9,7 @@ class Request(int):
     """
 
     _group: Group
+    _handle: object  # owns the C++ RequestState, which stores the outcome
     _vote_results: list[VoteResult] | None = None  # for a vote or an action: empty until the result has arrived
     _departure = 0  # for leave_group() and stop_group(): the value of Outcomes.departures once the member has left
 
@@ -19,9 +20,7 @@ class Request(int):
         if self._departure:  # This request has no callback in C++, and cannot fail.
             await _until_async(self._group, lambda: self._group._outcomes.departures >= self._departure)
             return RequestDone(int(self))
-        finished = self._group._outcomes.finished
-        outcome: RequestDone = await _until_async(
-            self._group, lambda: finished.get(int(self)) or _native.known_outcome(self))
+        outcome: RequestDone = await _until_async(self._group, lambda: _native.known_outcome(self))
         if outcome.error:
             raise outcome.error
         return outcome

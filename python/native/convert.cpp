@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <exception>
 
 #include "python/native/testing.h"
 
@@ -362,14 +363,20 @@ Completion Asking::completion() const {
             state = state_](const RequestDone& result) {
         // Create the report first. It runs Python code, so another thread could read the outcome
         // in between, and would miss the report that it must cancel.
-        if (result.error) {
-            const py::object report = call(py::handle(outcomes.get()).attr("unread"),
-                                           {py::str(function), to_python(*result.error)});
-            if (!report.is_none()) state->unread = keep(report);
+        std::exception_ptr interrupted;  // such as KeyboardInterrupt; it must not lose the outcome
+        try {
+            if (result.error) {
+                const py::object report = call(py::handle(outcomes.get()).attr("unread"),
+                                               {py::str(function), to_python(*result.error)});
+                if (!report.is_none()) state->unread = keep(report);
+            }
+        } catch (const py::error_already_set&) {
+            interrupted = std::current_exception();
         }
         if (state.use_count() > 1) state->outcome = result;
         static PyObject* const untrack = PyUnicode_InternFromString("untrack");
         call(py::handle(outcomes.get()).attr(untrack), {py::int_(result.request), py::none()});
+        if (interrupted) std::rethrow_exception(interrupted);
     };
 }
 

@@ -19,6 +19,7 @@
 #include "python/native/state_machine.h"
 #include "python/native/testing.h"
 #include "quorate/version.h"
+#include "support/await_timeout.h"
 
 namespace quorate {
 /// Exposes the private Group::duplicate_descriptor() to the Python package. Group::descriptor() is
@@ -113,24 +114,14 @@ void join_prepared(py::handle self, py::handle type, py::handle instance, py::ha
 /// Waits up to `timeout` for the outcome of `request`. On timeout, returns nullopt and sets
 /// `timed_out` to the error.
 KnownOutcome await_outcome(Group& group, RequestId request, Duration timeout, Error& timed_out) {
-    const auto is = [](const Result<RequestDone>& told, ErrorCode code) {
-        return !told && told.error().code == code;
-    };
-    Result<RequestDone> told = without_gil([&] { return group.await(request, timeout); });
-    if (is(told, ErrorCode::unknown_outcome)) {
-        // unknown_outcome means either that await() timed out or that this is the request's
-        // outcome. In the second case the request is now forgotten, so another await() fails with
-        // bad_argument.
-        Result<RequestDone> again = group.await(request, Duration::zero());
-        if (is(again, ErrorCode::unknown_outcome)) {
-            timed_out = again.error();
-            return std::nullopt;
-        }
-        if (!is(again, ErrorCode::bad_argument)) told = std::move(again);
+    Result<RequestDone> result = without_gil([&] { return group.await(request, timeout); });
+    if (result) return std::move(*result);
+    if (support::is_await_timeout(result.error())) {
+        timed_out = result.error();
+        return std::nullopt;
     }
-    if (told) return std::move(*told);
     RequestDone failed;
-    failed.error = told.error();
+    failed.error = result.error();
     return failed;
 }
 
@@ -148,10 +139,11 @@ Error fetch_outcome(py::handle self, RequestId request, Duration timeout, Reques
     // Store the outcome before a deferred exception is raised, so that the caller can wait for the
     // request again.
     raising_deferred([&] {
-        if (!state.outcome) {
-            state.outcome =
-                await_outcome(*object_of<Group>(self, "self"), request, timeout, timed_out);
-        }
+        if (state.outcome) return Done{};
+        KnownOutcome fetched =
+            await_outcome(*object_of<Group>(self, "self"), request, timeout, timed_out);
+        // A replica's handler may have waited for the same request meanwhile.
+        if (!state.outcome) state.outcome = std::move(fetched);
         return Done{};
     });
     if (!state.outcome) return timed_out;

@@ -194,8 +194,9 @@ class Outcomes:
         self.warns_on_stderr = False  # whether the C++ library prints this group's warnings
         self.departures = 0  # the number of Left events, which complete leave_group()
         self.refusal: quorate.Error | None = None  # set if the group refused this member, and no handler was set
-        self._writes: dict[int, str] = {}  # the function of each outstanding registry write that has no callback
-        # The outcomes that finish_writes() has consumed. A later atexit function may still wait for them.
+        # The function and the Request._handle of each outstanding registry write that has no callback.
+        self._writes: dict[int, tuple[str, object]] = {}
+        # The outcomes that finish_writes() has consumed. A later atexit function may still wait for their plain ids.
         self.finished: dict[int, quorate.RequestDone] = {}
         self.untrack = self._writes.pop  # C++ calls untrack(request, None) when it delivers an outcome
 
@@ -222,7 +223,7 @@ class Outcomes:
     def track(self, function: str, done: object, request: quorate.Request) -> quorate.Request:
         """Records a registry write for finish_writes(), unless it has the callback `done`. Returns `request`."""
         if done is None:
-            self._writes[int(request)] = function
+            self._writes[int(request)] = function, request._handle
             if _native.is_complete(request):  # another thread has dispatched it already
                 self.untrack(int(request), None)
         return request
@@ -233,15 +234,18 @@ class Outcomes:
         Waits for outstanding writes until `deadline`, but only while the group has a quorum.
         """
         dispatcher = group._coordinator._dispatcher
-        for request, function in self._writes.copy().items():
-            while not (outcome := _native.poll_outcome(group, request)) and request in self._writes:
+        for number, (function, handle) in self._writes.copy().items():
+            # With the handle, the outcome is stored in the program's Request, for which another thread may be waiting.
+            request, outcome = quorate.Request(number), None
+            request._handle = handle
+            while number in self._writes and not (outcome := _native.poll_outcome(group, request)):
                 if not group.has_quorum() or dispatcher.now() >= deadline:
                     break
                 dispatcher.sleep(_green.PAUSE)
-            if self.untrack(request, None):
+            if self.untrack(number, None):
                 log(self.source(function), "the Coordinator was closed first, so the change may not have been applied")
             elif outcome and not (outcome.error and is_already_delivered(outcome.error)):
-                self.finished[request] = outcome
+                self.finished[number] = outcome
                 if outcome.error:
                     log(self.source(function), outcome.error)
 

@@ -1,8 +1,10 @@
 """Calls from threads other than the dispatching one, including the action thread."""
 
+import ctypes
 import gc
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -39,6 +41,84 @@ def test_a_waiting_thread_does_not_block_other_threads(plant: Plant) -> None:
         assert answer.result(PATIENCE).data == b"230"
         plant.coordinators[1].close()
         dispatching.result(PATIENCE)
+
+
+def test_wait_raises_an_unknown_outcome_that_arrives_while_its_thread_waits_for_the_gil(plant: Plant) -> None:
+    anna, bert, _ = plant.found(3)
+    plant.until(lambda: anna.status().may_fail)
+    plant.coordinators.pop().close()
+    plant.until(lambda: anna.size() == 2 and anna.leader() == bert.leader() and (anna.am_leader() or bert.am_leader()))
+    growth = anna.resize(5)  # stays outstanding, because two members are no quorum of five
+    plant.until(lambda: anna.wait(anna.sync(), PATIENCE) and not anna.metrics().events_waiting)
+    sleep_with_gil = ctypes.PyDLL(None).usleep
+    is_waiting = threading.Event()
+    sys.setswitchinterval(PATIENCE)  # a thread now keeps the GIL until it blocks
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(lambda: is_waiting.set() or anna.wait(growth, PATIENCE))
+        assert is_waiting.wait(PATIENCE)
+        sleep_with_gil(100_000)  # outlasts one slice of the wait
+        queued, deadline = anna.metrics().events_waiting, time.monotonic() + 1
+        anna.resize(5, lambda _: None)  # ends `growth` with unknown_outcome
+        while anna.metrics().events_waiting <= queued and time.monotonic() < deadline:
+            sleep_with_gil(1000)
+        with pytest.raises(quorate.Error, match="^unknown_outcome: (?!timed out waiting)"):
+            waiting.result()
+
+
+def test_wait_returns_an_outcome_that_a_closing_thread_has_taken(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+    (anna,) = plant.found(1)
+    created = anna.registry().create("/a")
+    poll, outcomes = quorate._native.poll_outcome, []
+
+    def poll_and_switch_threads(group: quorate.Group, request: int) -> object:
+        if outcome := poll(group, request):
+            with ThreadPoolExecutor() as pool:
+                outcomes.append(pool.submit(anna.wait, created).exception() or anna.wait(created).parts[0].path)
+        return outcome
+
+    monkeypatch.setattr(quorate._dispatcher, "_LAST_WRITES", PATIENCE)
+    monkeypatch.setattr(quorate._native, "poll_outcome", poll_and_switch_threads)
+    plant.coordinators[0].close()
+    assert outcomes == ["/a"]
+
+
+def test_wait_raises_a_failure_whose_dispatch_was_interrupted(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    (anna,) = plant.found(1)
+    monkeypatch.setattr(anna._outcomes, "unread", interrupt)
+    removed = anna.registry().remove("/absent")
+    with pytest.raises(KeyboardInterrupt):
+        plant.until(lambda: False)
+    with pytest.raises(quorate.Error, match="no_node"):
+        anna.wait(removed)
+
+
+def test_wait_returns_an_outcome_that_a_handler_has_waited_for_meanwhile(plant: Plant) -> None:
+    class Stateless(quorate.StateMachine):
+        def apply(self, command: bytes, info: quorate.CommandInfo) -> None:
+            pass
+
+        def snapshot(self) -> bytes:
+            return b""
+
+        def restore(self, snapshot: bytes) -> None:
+            pass
+
+    def answer_and_wait(_: bool) -> None:
+        bert.answer(until(lambda: questions, plant.coordinators[1])[0].question, "230")
+        answers.append(anna.wait(asked, PATIENCE).data)
+
+    anna, bert = plant.found(2)
+    questions: list[quorate.Question] = []
+    answers: list[bytes] = []
+    bert.on_question(questions.append)
+    with quorate.Replicated(anna, "stateless", Stateless()) as replica:
+        replica.on_current(answer_and_wait)
+        asked = anna.ask(bert.id(), "volts?", PATIENCE)
+        answers.append(anna.wait(asked, PATIENCE).data)
+    assert answers == [b"230", b"230"]
 
 
 @pytest.mark.parametrize("share_a_lock", [False, True])

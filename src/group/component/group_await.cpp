@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "group/component/group_impl.h"
+#include "support/await_timeout.h"
 
 namespace quorate {
 
@@ -100,10 +101,8 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         if (replicas_.has_work() && clock_.monotonic() < deadline) continue;
         const group::Woken woken = platform_.wait(events_wait_, deadline);
         if (woken == group::Woken::timeout) {
-            return Error{ErrorCode::unknown_outcome,
-                         "timed out waiting for the request: its outcome will be delivered later "
-                         "as an event" +
-                             explain_self_wait(*request, nullptr)};
+            return Error{ErrorCode::unknown_outcome, std::string(support::await_timeout_message) +
+                                                         explain_self_wait(*request, nullptr)};
         }
     }
 }
