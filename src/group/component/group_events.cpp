@@ -282,7 +282,11 @@ std::optional<Group::Impl::Taken> Group::Impl::take_event(bool is_pulled) {
         std::lock_guard lock(mutex_);
         last_direct_from_ = to_leader->from;
     } else if (std::holds_alternative<Left>(event)) {
+        // Release the last batch now, because no worker would free it after close().
+        taken.replaced.emplace(event);
+        (void)group::HeldEvent(std::move(taken.posted));
         close();
+        published_.release_older_trees();
         replicas_.member_left();
         events_wait_.release_descriptor();
         mark_outside();
@@ -359,6 +363,7 @@ void Group::Impl::close() {
     std::unique_ptr<group::GroupRunner> ended;
     std::lock_guard lock(mutex_);
     emptied.swap(outstanding_);
+    queue_full_.reset();
     ended.swap(thread_);  // it said Left as its last word: there is nothing to wait for
     running_ = false;
 }

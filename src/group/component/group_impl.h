@@ -257,7 +257,7 @@ private:
         group::HeldEvent posted;
         Completion completion;               ///< of a RequestDone, if the request came with one
         VoteCallback on_result;              ///< of a VoteResult, likewise
-        std::optional<Event> replaced = {};  ///< the result of replica_outcome(), if any
+        std::optional<Event> replaced = {};  ///< if set, it replaces `posted`
         const Event& event() const { return replaced ? *replaced : *posted; }
         void run_callback() const;
     };

@@ -35,6 +35,13 @@ public:
             if (!is_in_use(slot)) values_[slot] = Value{};
         }
     }
+    /// Like release_unused(), for a Value whose copies share memory and whose empty state
+    /// allocates.
+    void share_newest() {
+        for (unsigned slot = 0; slot < values_.size(); ++slot) {
+            if (!is_in_use(slot)) values_[slot] = newest();
+        }
+    }
     /// Returns the last published value. The reference stays valid until the second show() after
     /// this call.
     const Value& newest() const { return values_[newest_.load()]; }

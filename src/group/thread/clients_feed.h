@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <deque>
+#include <memory>
 #include <utility>
 
 #include "group/lock_free/single_reader_value.h"
@@ -38,9 +39,14 @@ public:
         send(std::move(news));
         shown_.show({tree, changed_at});
     }
+    /// Frees the older trees that the component no longer reads.
+    void release_older_trees() { shown_.share_newest(); }
 
     // ---- the component ----
-    void add(io::ClientNews news) { news_.push_back(std::move(news)); }
+    void add(io::ClientNews news) {
+        if (!news_) news_ = std::make_unique<std::deque<io::ClientNews>>();
+        news_->push_back(std::move(news));
+    }
     /// Returns true if the worker has published a tree that follow() has not switched to yet.
     bool has_newer_tree() const { return shown_.has_newer(); }
     /// Switches to the latest tree, and calls `take` for each update that led to it. `collect` must
@@ -51,9 +57,9 @@ public:
         // Updates are sent before their tree is published, so this collects all updates for the
         // current tree. Later updates stay queued for the next call.
         collect();
-        while (!news_.empty() && news_.front().changed_at <= changed_at()) {
-            const io::ClientNews next = std::move(news_.front());
-            news_.pop_front();
+        while (news_ && !news_->empty() && news_->front().changed_at <= changed_at()) {
+            const io::ClientNews next = std::move(news_->front());
+            news_->pop_front();
             bytes_.fetch_sub(bytes_of(next), std::memory_order_relaxed);
             take(next);
         }
@@ -81,8 +87,8 @@ private:
     /// and that the application's thread has not yet consumed with follow().
     std::atomic<std::size_t> bytes_{0};
     /// The updates that add() has queued and follow() has not yet consumed. Only the application's
-    /// thread uses this queue.
-    std::deque<io::ClientNews> news_;
+    /// thread uses this queue. It is null until the first update, because an empty deque allocates.
+    std::unique_ptr<std::deque<io::ClientNews>> news_;
 };
 
 }  // namespace quorate::group

@@ -187,6 +187,11 @@ public:
         return std::any_of(paths.begin(), paths.end(),
                            [&](const std::string& path) { return former.differs_at(path, tree); });
     }
+    /// Frees the older versions of the registry. The worker must have ended.
+    void release_older_trees() {
+        registry_.share_newest();
+        clients_.release_older_trees();
+    }
     /// The component's.
     void watch(const std::vector<std::string>& paths) { watched_paths_.show(paths); }
     /// Makes the worker report the removal of `node`, in place of the last node with the same
