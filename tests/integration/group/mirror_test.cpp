@@ -4,6 +4,7 @@
 
 #include <array>
 #include <atomic>
+#include <memory>
 #include <thread>
 
 #include "replicated_table.h"
@@ -41,9 +42,27 @@ struct MirrorGroup : TableGroup {
     Mirror open(std::size_t i, std::size_t capacity = sizeof(MirroredWords)) {
         Mirror mirror(host(i).group, "pid", capacity);
         if (i == first) {
-            EXPECT_TRUE(await([&] { return host(i).group.am_leader(); }));
+            EXPECT_TRUE(move_lease_to(i));
         }
         return mirror;
+    }
+    /// Transfers leadership until member `i` holds the lease. A transfer fails after a stall, or if
+    /// the leader has yet to learn that the member's new mirror is current.
+    [[nodiscard]] bool move_lease_to(std::size_t i) {
+        const auto is_outstanding = std::make_shared<bool>(false);
+        const auto done = [is_outstanding](const RequestDone&) { *is_outstanding = false; };
+        return await([&] {
+            const std::size_t holder = leader();
+            if (holder != i && holder < spec.size && !*is_outstanding) {
+                *is_outstanding =
+                    static_cast<bool>(group(holder).transfer_leadership(group(i).id(), done));
+            }
+            return holder == i;
+        });
+    }
+    /// Publishes `value` once on member `i`, even if a stall interrupts its lease.
+    [[nodiscard]] bool publish_on(std::size_t i, Mirror& mirror, std::uint64_t value) {
+        return await([&] { return move_lease_to(i) && publish_words(mirror, value); });
     }
     std::size_t first = 0;  ///< the index of the initial leader
     std::size_t second = 0;
@@ -79,15 +98,14 @@ TEST(Mirror, GivesTheNextLeaderTheLastBlockAndContinuesTheSequenceNumbers) {
     MirrorGroup plant;
     Mirror active = plant.open(plant.first);
     Mirror standby = plant.open(plant.second);
-    ASSERT_TRUE(publish_words(active, 1));
+    ASSERT_TRUE(plant.publish_on(plant.first, active, 1));
     ASSERT_TRUE(plant.await([&] { return read_words(standby) == 1; }));
-    ASSERT_TRUE(publish_words(active, 2));
-    plant.host(plant.first).group.transfer_leadership(plant.host(plant.second).group.id());
-    ASSERT_TRUE(plant.await([&] { return plant.leader() == plant.second; }));
-    ASSERT_TRUE(plant.await([&] { return read_words(standby) == 2; }));
+    ASSERT_TRUE(plant.publish_on(plant.first, active, 2));
+    ASSERT_TRUE(plant.move_lease_to(plant.second));
     EXPECT_FALSE(publish_words(active, 99));
+    ASSERT_TRUE(plant.await([&] { return read_words(standby) == 2; }));
     const FencingToken former = active.info()->token;
-    ASSERT_TRUE(plant.await([&] { return publish_words(standby, 3); }));
+    ASSERT_TRUE(plant.publish_on(plant.second, standby, 3));
     ASSERT_TRUE(plant.await([&] { return read_words(active) == 3; }));
     EXPECT_EQ(active.info()->sequence, 3u);
     EXPECT_GT(active.info()->token, former);

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "replicated_table.h"
+#include "support/transient_errors.h"
 #include "temporary_folder.h"
 
 namespace quorate::testing {
@@ -132,6 +133,22 @@ TEST(Replicated, AcceptsCommandsFromOtherThreads) {
     EXPECT_TRUE(plant.await([&] { return plant[2].table.sum("a") == 900; }));
 }
 
+/// Applies `command` once through member `i`, even across elections, and returns the final outcome.
+RequestDone submit_until_known(TableGroup& plant, std::size_t i, const std::string& command) {
+    RequestDone outcome;
+    RequestId undecided = 0;  // an attempt that may have been applied
+    const auto retry = [&](Completion done) {
+        return plant[i].replicated.retry(undecided, std::move(done));
+    };
+    EXPECT_TRUE(plant.await([&] {
+        outcome = undecided == 0 ? plant.submit(i, command) : plant.outcome_of(retry);
+        if (outcome.ok()) return true;
+        if (outcome.error->code == ErrorCode::unknown_outcome) undecided = outcome.request;
+        return !support::is_transient(outcome.error->code);
+    }));
+    return outcome;
+}
+
 TEST(Replicated, AcceptsCommandsUpToTheMessageSizeLimit) {
     TableGroup plant(3);
     plant.adjust = [](std::size_t, MemberOptions& options) { options.message_bytes = 3 << 20; };
@@ -139,10 +156,13 @@ TEST(Replicated, AcceptsCommandsUpToTheMessageSizeLimit) {
     std::string command = "a 1";
     command.resize(3 << 20, ' ');
     for (std::size_t i = 0; i < 3; ++i) {
-        EXPECT_EQ(plant.submit(i, command).data.view(), std::to_string(i + 1));
+        // Under a sanitizer, such a command can stall a member long enough for an election.
+        const RequestDone done = submit_until_known(plant, i, command);
+        ASSERT_TRUE(done.ok()) << done.error->message;
+        EXPECT_EQ(done.data.view(), std::to_string(i + 1));
     }
     EXPECT_EQ(plant.submit(0, command + " ").error->code, ErrorCode::too_large);
-    EXPECT_TRUE(plant.submit(0, "").ok());
+    EXPECT_TRUE(submit_until_known(plant, 0, "").ok());
     EXPECT_TRUE(plant.await_agreement());
 }
 
