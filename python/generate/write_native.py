@@ -83,7 +83,7 @@ class NativeWriter:
                 self._define(name, f"py::object to_python({name}&& value)", out)
             return
         if kind == "id":
-            out = ["return type.id(value ? value.hex() : std::string());"]
+            out = ["return type.id(value);"]
             into = [f"value = type.id_of<{name}>(from, what);"]
         elif kind == "enum":
             out = ["return type.enumerator(static_cast<std::size_t>(value));"]

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <set>
+#include <tuple>
 
 #include "python/native/convert.h"
 #include "quorate/registry.h"
@@ -30,6 +31,19 @@ std::set<Component*>& all_components() {
     if (!is_daemon) raise({ErrorCode::left, message});
     PyErr_SetNone(PyExc_SystemExit);  // terminates the daemon thread silently
     throw py::error_already_set();
+}
+
+py::handle handle_attribute() {
+    static PyObject* const name = PyUnicode_InternFromString("_handle");
+    return name;
+}
+
+Handle* handle_in(PyObject* capsule) {
+    return static_cast<Handle*>(PyCapsule_GetPointer(capsule, nullptr));
+}
+
+void delete_handle(PyObject* capsule) {
+    delete handle_in(capsule);
 }
 
 }  // namespace
@@ -272,13 +286,18 @@ void Handle::warn_if_unused() const {
     if (failed != 0) PyErr_WriteUnraisable(nullptr);
 }
 
+void Handle::store(py::handle object, std::unique_ptr<Handle> handle) {
+    const py::object capsule = checked(PyCapsule_New(handle.get(), nullptr, delete_handle));
+    std::ignore = handle.release();
+    py::setattr(object, handle_attribute(), capsule);
+}
+
 Handle* Handle::of(py::handle object) {
-    static PyObject* const name = PyUnicode_InternFromString("_handle");
-    const py::object handle = py::getattr(object, name, py::none());
-    // Every call from Python comes here, so look the type up only once.
-    static const py::detail::type_info* const type = py::detail::get_type_info(typeid(Handle));
-    py::detail::type_caster_generic caster(type);
-    return caster.load(handle, false) ? static_cast<Handle*>(caster.value) : nullptr;
+    const py::object found = py::getattr(object, handle_attribute(), py::none());
+    // The destructor distinguishes a Handle from another module's capsule.
+    const bool is_handle =
+        PyCapsule_CheckExact(found.ptr()) && PyCapsule_GetDestructor(found.ptr()) == delete_handle;
+    return is_handle ? handle_in(found.ptr()) : nullptr;
 }
 
 std::shared_ptr<void> Handle::object() const {

@@ -146,7 +146,8 @@ private:
     Need need_;
 };
 
-/// Owns the C++ object behind a Python object, which stores the Handle in its attribute `_handle`.
+/// Owns the C++ object behind a Python object, which stores the Handle as a capsule in its
+/// attribute `_handle`.
 class Handle {
 public:
     /// If `plain` is true, the object belongs to no component. Otherwise it belongs to
@@ -156,6 +157,8 @@ public:
     Handle(const Handle&) = delete;
     Handle& operator=(const Handle&) = delete;
 
+    /// Makes `object` the owner of `handle`.
+    static void store(py::handle object, std::unique_ptr<Handle> handle);
     /// Returns the handle of `object`, or null if it has none.
     static Handle* of(py::handle object);
 

@@ -28,6 +28,11 @@ py::object borrowed(Class& type, T& object) {
     return type.adopt(std::shared_ptr<T>(&object, [](T*) {}), false);
 }
 
+py::handle group_attribute() {
+    static PyObject* const name = PyUnicode_InternFromString("_group");
+    return name;
+}
+
 struct SinkInPython {
     SharedObject sink;
     std::weak_ptr<LogQueue> queue;
@@ -53,7 +58,7 @@ void wrong_type(py::handle given, const char* what, std::string_view wanted) {
 
 void attach_handle(py::handle to, std::shared_ptr<void> object, const std::type_info& type,
                    bool plain) {
-    to.attr("_handle") = py::cast(std::make_unique<Handle>(std::move(object), type, plain));
+    Handle::store(to, std::make_unique<Handle>(std::move(object), type, plain));
 }
 
 std::shared_ptr<void> object_of(py::handle from, const std::type_info& type, const char* what) {
@@ -86,8 +91,12 @@ py::handle Class::parts() {
     // there.
     const bool is_enum =
         PyType_IsSubtype(reinterpret_cast<PyTypeObject*>(get().ptr()), &PyUnicode_Type) != 0;
-    const py::object listed = call(reinterpret_cast<PyObject*>(&PyTuple_Type),
-                                   {is_enum ? get() : py::handle(py::getattr(get(), "__slots__"))});
+    py::list fields;
+    if (!is_enum) {
+        for (const py::handle name : get().attr("__slots__")) fields.append(get().attr(name));
+    }
+    const py::object listed =
+        call(reinterpret_cast<PyObject*>(&PyTuple_Type), {is_enum ? get() : py::handle(fields)});
     return parts_ = listed.inc_ref().ptr();
 }
 
@@ -102,9 +111,12 @@ py::object Class::allocate() {
 
 py::object Class::make(std::initializer_list<py::object> fields) {
     py::object made = allocate();
-    Py_ssize_t index = 0;
+    PyObject* const* descriptor = PySequence_Fast_ITEMS(parts().ptr());
     for (const py::object& each : fields) {
-        py::setattr(made, PyTuple_GET_ITEM(parts().ptr(), index++), each);
+        // Unlike setattr(), this needs no lookup by name, and works for a frozen dataclass.
+        if (Py_TYPE(*descriptor)->tp_descr_set(*descriptor, made.ptr(), each.ptr()) != 0)
+            throw py::error_already_set();
+        ++descriptor;
     }
     return made;
 }
@@ -121,10 +133,6 @@ std::size_t Class::index_of(py::handle given, const char* what) {
     }
     throw py::value_error(std::string(what) + " must be one of " +
                           py::str(", ").attr("join")(all).cast<std::string>());
-}
-
-py::object Class::id(const std::string& digits) {
-    return call(get(), {py::str(digits)});
 }
 
 std::string Class::digits_of(py::handle given, const char* what) {
@@ -346,8 +354,7 @@ const KnownOutcome& RequestState::read() {
 
 Asking::Asking(py::handle of, const char* function, py::handle done)
     : function_(function), done_(read_function(done, "done")) {
-    static PyObject* const name = PyUnicode_InternFromString("_group");
-    group_ = of.attr(name);
+    group_ = of.attr(group_attribute());
 }
 
 Completion Asking::completion() const {
@@ -383,7 +390,7 @@ Completion Asking::completion() const {
 py::object Asking::asked(const Request& request) const {
     py::object made = to_python(request);
     attach(made, state_, true);
-    made.attr("_group") = group_;
+    made.attr(group_attribute()) = group_;
     return made;
 }
 

@@ -67,7 +67,18 @@ public:
     py::object enumerator(std::size_t index);
     /// Returns the index of `given`, which is an enumerator or an enumerator's name.
     std::size_t index_of(py::handle given, const char* what);
-    py::object id(const std::string& digits);
+    /// Returns the Python id for `value`. Consecutive events mostly have the same sender, so the
+    /// last object of each type is reused.
+    template <class Id>
+    py::object id(Id value) {
+        static Id last_value;
+        static PyObject* last = nullptr;
+        if (last != nullptr && value == last_value) return py::reinterpret_borrow<py::object>(last);
+        py::object made = call(get(), {py::str(value ? value.hex() : std::string())});
+        last_value = value;
+        Py_XSETREF(last, made.inc_ref().ptr());
+        return made;
+    }
     template <class Id>
     Id id_of(py::handle given, const char* what) {
         const std::string digits = digits_of(given, what);
@@ -78,7 +89,7 @@ public:
 
 private:
     std::string digits_of(py::handle given, const char* what);
-    /// Returns a tuple of the dataclass's field names, or of the enum's enumerators.
+    /// Returns a tuple of the descriptors of the dataclass's fields, or of the enum's enumerators.
     py::handle parts();
 
     const char* name_;

@@ -99,13 +99,10 @@ py::object checked(PyObject* result) {
 }
 
 py::object call(py::handle function, std::initializer_list<py::handle> arguments) {
-    const py::tuple listed(arguments.size());
-    Py_ssize_t index = 0;
-    for (const py::handle each : arguments) {
-        PyTuple_SET_ITEM(listed.ptr(), index++, each.inc_ref().ptr());
-    }
-    return checked(
-        block_if_terminated([&] { return PyObject_Call(function.ptr(), listed.ptr(), nullptr); }));
+    static_assert(sizeof(py::handle) == sizeof(void*), "a py::handle must be only a PyObject*");
+    const auto* const listed = reinterpret_cast<PyObject* const*>(arguments.begin());
+    return checked(block_if_terminated(
+        [&] { return PyObject_Vectorcall(function.ptr(), listed, arguments.size(), nullptr); }));
 }
 
 void check_signals() {

@@ -75,6 +75,7 @@ inline thread_local const Turn* innermost = nullptr;
 /// Takes ownership of a new reference from the Python C API. Throws the pending Python exception if
 /// `result` is null.
 py::object checked(PyObject* result);
+/// Calls `function`. The caller must keep the arguments alive until it returns.
 py::object call(py::handle function, std::initializer_list<py::handle> arguments);
 /// Runs the Python handlers of pending signals, and throws any exception that they raise, such as
 /// KeyboardInterrupt.

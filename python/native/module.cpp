@@ -263,7 +263,6 @@ void begin(py::handle package) {
 }  // namespace
 
 PYBIND11_MODULE(_native_checked, module) {
-    const py::class_<Handle> handle(module, "Handle");
     module.attr("version") = QUORATE_VERSION;
     Py_AtExit([] { was_finalized = true; });
     define<begin>(module, "begin");

@@ -20,21 +20,22 @@ public:
 
     std::string apply(std::string_view command, const CommandInfo& info) override {
         const WithGil locked;
-        return run("apply", to_bytes(command), to_python(info));
+        static PyObject* const method = PyUnicode_InternFromString("apply");
+        return run(method, to_bytes(command), to_python(info));
     }
     std::string snapshot() const override {
         const WithGil locked;
-        return run("snapshot");
+        return run(py::str("snapshot"));
     }
     void restore(std::string_view snapshot) override {
         const WithGil locked;
-        run("restore", to_bytes(snapshot));
+        run(py::str("restore"), to_bytes(snapshot));
     }
 
 private:
     /// Returns the method's result, or throws std::runtime_error with a description of its failure.
     template <class... Arguments>
-    std::string run(const char* method, const Arguments&... arguments) const {
+    std::string run(py::handle method, const Arguments&... arguments) const {
         // The method or a signal handler may close the Replicated, which destroys this object.
         const SharedObject function = call_machine_;
         try {
@@ -43,8 +44,8 @@ private:
             defer_exception();
         }
         try {
-            const py::object result = call(function.get(), {py::str(method), arguments...});
-            auto text = read_as<std::string>(result, method);
+            const py::object result = call(function.get(), {method, arguments...});
+            auto text = read_as<std::string>(result, "a state machine's result");
             if (PyUnicode_Check(result.ptr())) throw std::runtime_error(text);
             return text;
         } catch (const py::error_already_set& raised) {  // such as KeyboardInterrupt or SystemExit
