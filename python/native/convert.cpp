@@ -3,6 +3,7 @@
 #include <cxxabi.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdlib>
 #include <exception>
@@ -200,16 +201,31 @@ py::object to_python(const Node& node) {
     static constinit Class type("Node");
     py::list access;
     for (const Access& each : node.access()) access.append(to_python(each));
-    using py::literals::operator""_a;
+    const std::array<std::pair<const char*, py::object>, 13> fields{{
+        {"exists", to_python(node.exists())},
+        {"name", to_python(node.name())},
+        {"data", to_bytes(node.data())},
+        {"version", to_python(node.version())},
+        {"created_at", to_python(node.created_at())},
+        {"changed_at", to_python(node.changed_at())},
+        {"created_ms", to_python(node.created_ms())},
+        {"changed_ms", to_python(node.changed_ms())},
+        {"ephemeral", to_python(node.ephemeral())},
+        {"children_version", to_python(node.children_version())},
+        {"children_changed_at", to_python(node.children_changed_at())},
+        {"access_version", to_python(node.access_version())},
+        {"access", access},
+    }};
+    // Creating and hashing the keys for each node would cost more than all the values.
+    static std::array<PyObject*, fields.size()> keys{};
+    const py::dict copied;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        if (keys[i] == nullptr)
+            keys[i] = checked(PyUnicode_InternFromString(fields[i].first)).release().ptr();
+        copied[py::handle(keys[i])] = fields[i].second;
+    }
     py::object made = type.allocate();
-    made.attr("_read") =
-        py::dict("exists"_a = node.exists(), "name"_a = to_python(node.name()),
-                 "data"_a = to_bytes(node.data()), "version"_a = node.version(),
-                 "created_at"_a = node.created_at(), "changed_at"_a = node.changed_at(),
-                 "created_ms"_a = node.created_ms(), "changed_ms"_a = node.changed_ms(),
-                 "ephemeral"_a = node.ephemeral(), "children_version"_a = node.children_version(),
-                 "children_changed_at"_a = node.children_changed_at(),
-                 "access_version"_a = node.access_version(), "access"_a = access);
+    made.attr("_read") = copied;
     return made;
 }
 

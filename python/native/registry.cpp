@@ -21,10 +21,15 @@ py::object changed_at_of(const Node& node) {
     return to_python(node.changed_at());
 }
 
-/// Returns the fields of quorate.Stat, in their order.
-py::object stat_fields_of(const Node& node) {
-    return py::make_tuple(node.version(), node.created_ms(), node.changed_ms(), node.created_at(),
-                          node.changed_at(), node.ephemeral());
+py::object stat_of(const Node& node) {
+    static constinit Class type("Stat");
+    return type.make({to_python(node.version()), to_python(node.created_ms()),
+                      to_python(node.changed_ms()), to_python(node.created_at()),
+                      to_python(node.changed_at()), to_python(node.ephemeral())});
+}
+
+py::object data_and_stat_of(const Node& node) {
+    return py::make_tuple(to_bytes(node.data()), stat_of(node));
 }
 
 py::object child_count_of(const Node& node) {
@@ -84,7 +89,8 @@ py::object announce_server(py::handle registry, py::handle path, py::handle addr
 
 void add_registry(py::module_& module) {
     define<read_node<changed_at_of>>(module, "changed_at");
-    define<read_node<stat_fields_of>>(module, "stat");
+    define<read_node<stat_of>>(module, "stat");
+    define<read_node<data_and_stat_of>>(module, "data_and_stat");
     define<read_node<child_count_of>>(module, "child_count");
     define<read_node<children_stamp_of>>(module, "children_stamp");
     define<read_node<child_names_of>>(module, "child_names");

@@ -33,10 +33,6 @@ class Stat:
     ephemeral: bool
 
 
-def _stat(node: quorate.Node) -> Stat | None:
-    return Stat(*(getattr(node, name)() for name in Stat.__dataclass_fields__)) if node else None
-
-
 class _WatchedEvent(NamedTuple):
     """The cause of a callback, with kazoo's fields and values."""
 
@@ -224,12 +220,12 @@ class Client:
     def get(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> tuple[bytes, Stat]:
         """Returns the node's data and metadata. `watch` is called once, when the node is set or removed."""
         self._sync_to_read(path)
-        node = self.registry.find(path)
-        if not (stat := _stat(node)):
+        found: tuple[bytes, Stat] | None = _native.data_and_stat(self.registry, trimmed(path))
+        if not found:
             raise _no_node(path)
         if watch is not None:
-            self._watch_once(path, partial(self._stat, path), stat, watch)
-        return node.data(), stat
+            self._watch_once(path, partial(self._stat, path), found[1], watch)
+        return found
 
     def get_children(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> list[str]:
         """Returns the children's sorted names. `watch` is called once, when they change or the node is removed."""
@@ -291,8 +287,7 @@ class Client:
         def read() -> tuple[bytes | None, Stat | None]:
             nonlocal last
             if self._stat(path) != last[1]:  # a change to a child must not copy the data
-                node = self.registry.find(path)
-                last = node.data() if node else None, _stat(node)
+                last = _native.data_and_stat(self.registry, trimmed(path)) or (None, None)
             return last
 
         if func is None:
@@ -440,8 +435,8 @@ class Client:
         self._sync()
 
     def _stat(self, path: str) -> Stat | None:
-        fields = _native.stat(self.registry, trimmed(path))
-        return Stat(*fields) if fields else None
+        stat: Stat | None = _native.stat(self.registry, trimmed(path))
+        return stat
 
     def _watch_once(self, path: str, read: Callable[[], _T | None], value: _T | None,
                     function: Callable[[quorate.Node], object], change: str = "CHANGED") -> None:
