@@ -85,6 +85,6 @@ def typed_properties_of(*given: Any, **named: Any) -> dict[str, Any]:
         return _properties.parse(server.data()) or {}
 
     def of_path(registry: Registry, path: str) -> dict[str, Any]:
-        return _properties.Reader(registry, path).copy()
+        return _properties.copy_of(_properties.Reader(registry, path).shared())
 
     return _call_overload((of_node, of_path), given, named)

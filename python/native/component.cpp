@@ -112,6 +112,12 @@ void Component::simulate(const testing::Cluster& cluster) {
     cluster_thread_ = std::this_thread::get_id();
 }
 
+std::optional<std::uint64_t> Component::idle_stamp() const {
+    // A simulated process can also be changed by its cluster, which takes no Turn of the process.
+    if (holder_ != Task() || has_ended() || is_simulated() || in_actuator) return std::nullopt;
+    return needed_turns_;
+}
+
 bool Component::enter(Duration timeout) {
     const Task me = Task::current();
     // The garbage collector may run on any thread, and must not touch a simulation from there.
@@ -229,7 +235,7 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
     }
     if (!component_) component_ = Component::make();
     component_->check_open();
-    if (need_ == needed) {
+    if (need_ != not_needed) {
         if (Component::in_actuator) {
             raise({ErrorCode::bad_argument,
                    "an actuator may only send to its group and query it: make this call from a "
@@ -242,12 +248,13 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
         if (component_->has_ended()) component_->leave();
         component_->check_open();
     }
+    if (need_ == needed) ++component_->needed_turns_;
     innermost = this;
 }
 
 Turn::~Turn() {
     innermost = outer_;
-    if (need_ == needed) component_->leave();
+    if (need_ != not_needed) component_->leave();
     release_dropped();
 }
 

@@ -9,7 +9,8 @@
 //   - The GIL guards all state here, except that LogQueue has its own mutex.
 //   - A component's objects are used and destroyed only while the turn is held, with two
 //     exceptions. A thread-safe C++ call instead holds the GIL from the check of `closed_` until it
-//     returns. A component whose last reference is gone is destroyed without the turn.
+//     returns, and so does a call after idle_stamp(). A component whose last reference is gone is
+//     destroyed without the turn.
 //   - join_prepared() runs without the turn and the GIL. Its pin() keeps the Coordinator alive.
 //   - The component's first object (the Coordinator or Inspector) is destroyed last, when no call
 //     is in progress. The GIL is released meanwhile, because the destructor joins threads, and an
@@ -23,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <shared_mutex>
 #include <thread>
 #include <typeinfo>
@@ -80,6 +82,10 @@ public:
     /// must be open, and the caller must release the lock before it waits for the GIL.
     std::shared_lock<std::shared_mutex> pin() { return std::shared_lock(pins_); }
     void count_dispatch() { ++dispatches_; }
+    /// Returns a stamp that keeps its value only while the component's copies of the registry stay
+    /// the same: after its first read, a copy advances only in a Turn that is `needed`. Returns
+    /// nullopt unless the caller may use the component's objects for as long as it holds the GIL.
+    std::optional<std::uint64_t> idle_stamp() const;
     const std::shared_ptr<LogQueue>& log() const { return log_; }
 
 private:
@@ -119,6 +125,7 @@ private:
     bool forked_ = false;
     const testing::Cluster* cluster_ = nullptr;
     std::thread::id cluster_thread_;
+    std::uint64_t needed_turns_ = 0;
 };
 
 /// Scope guard for one call from Python into a component. With `needed`, it holds the component's
@@ -129,7 +136,8 @@ private:
 /// raises an error on an actuator thread, or if waiting for the lock would deadlock.
 class Turn {
 public:
-    enum Need : std::uint8_t { needed, not_needed };
+    /// `for_reading` is like `needed`, for a call that only reads the registry (see idle_stamp()).
+    enum Need : std::uint8_t { needed, not_needed, for_reading };
     /// Uses the first component found among `objects`, or creates a component if none is found. For
     /// a list or tuple, only its first item is checked.
     Turn(Need need, std::initializer_list<py::handle> objects);

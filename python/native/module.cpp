@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <limits>
 
+#include "python/native/cached_items.h"
 #include "python/native/containers.h"
 #include "python/native/functions.h"
 #include "python/native/options.h"
@@ -284,6 +285,7 @@ PYBIND11_MODULE(_native_checked, module) {
     module.def("absent_node", [] { return to_python(Node()); });
     define<save_histogram>(module, "save_histogram");
     define<restore_histogram>(module, "restore_histogram");
+    add_cached_items(module);
     add_options(module);
     add_registry(module);
     add_testing(module);

@@ -2,6 +2,7 @@
 
 #include "python/native/containers.h"
 #include "python/native/functions.h"
+#include "quorate/recipes/links.h"
 #include "recipes/path_to_create.h"
 
 namespace quorate::python {
@@ -12,7 +13,7 @@ namespace {
 template <auto Describe>
 py::object read_node(py::handle registry, py::handle path) {
     const auto wanted = read_as<std::string>(path, "path");
-    const Turn turn(Turn::needed, {registry});
+    const Turn turn(Turn::for_reading, {registry});
     const Node node = object_of<Registry>(registry, "registry")->find(wanted);
     return node ? Describe(node) : py::none();
 }
@@ -45,6 +46,13 @@ py::object child_names_of(const Node& node) {
     py::list names;
     for (const Node& child : node.children()) names.append(to_python(child.name()));
     return names;
+}
+
+/// Like quorate.resolve(), but keeps the component's idle_stamp().
+py::object resolve_path(py::handle registry, py::handle path) {
+    const auto wanted = read_as<std::string>(path, "path");
+    const Turn turn(Turn::for_reading, {registry});
+    return to_python(resolve(*object_of<Registry>(registry, "registry"), wanted));
 }
 
 /// Like Registry::watch() or watch_tree(), but calls `handler` without a Change.
@@ -94,6 +102,7 @@ void add_registry(py::module_& module) {
     define<read_node<child_count_of>>(module, "child_count");
     define<read_node<children_stamp_of>>(module, "children_stamp");
     define<read_node<child_names_of>>(module, "child_names");
+    define<resolve_path>(module, "resolve_path");
     define<path_to_create>(module, "path_to_create");
     define<announce_server>(module, "announce_server");
     define<notify_of_changes>(module, "notify_of_changes");

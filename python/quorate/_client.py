@@ -608,7 +608,7 @@ def _without(stored: dict[str, Any], name: str) -> dict[str, Any]:
     return rest
 
 
-class Properties(_Live, MutableMapping[str, Any]):
+class Properties(_native.CachedItems, _Live, MutableMapping[str, Any]):
     """A node's live properties, with their JSON types (see Client.properties()). It can decorate a callback.
 
     Each change is atomic, and blocks until it is committed. Modifying a nested list or dict changes only a copy.
@@ -620,7 +620,15 @@ class Properties(_Live, MutableMapping[str, Any]):
 
     def copy(self) -> dict[str, Any]:
         """Returns the properties as they are now."""
-        return self._reader.copy()
+        return _properties.copy_of(self._items())
+
+    def __copy__(self) -> Properties:
+        return self
+
+    def _items(self) -> dict[str, Any]:
+        """Like copy(), but the caller must not modify the result."""
+        items: dict[str, Any] = _native.cached_items(self, self._client.registry, self._reader.shared)
+        return items
 
     def _uses_links(self) -> bool:
         return super()._uses_links() or self._reader.has_links()
@@ -628,14 +636,15 @@ class Properties(_Live, MutableMapping[str, Any]):
     def _state(self) -> str:
         return self._reader.json()  # unlike ==, JSON text distinguishes 1 from true
 
-    def __getitem__(self, name: str) -> Any:
+    def _read_item(self, name: str) -> Any:
+        """Implements `self[name]`, unless CachedItems has the value."""
         return self._reader.get(name)
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self._reader.shared())
+        return iter(self._items())
 
     def __len__(self) -> int:
-        return len(self._reader.shared())
+        return len(self._items())
 
     # The inherited versions read once for each name, and would fail if a name disappeared in between.
     def items(self) -> Any:

@@ -17,7 +17,7 @@ from . import _native
 LINK = " =>"  # the suffix of a property that names another node's property
 _MOST_LINKS = 32  # a longer chain counts as a cycle
 _MAX_LINKED_NODES = 256  # how many targets of property links a Reader keeps parsed
-_MUTABLE = frozenset((dict, list))
+_MUTABLE: frozenset[type] = frozenset((dict, list))
 
 
 def _finite(text: str) -> float:
@@ -68,14 +68,21 @@ def _detached(value: Any) -> Any:
     return marshal.loads(marshal.dumps(value, 2))
 
 
+def copy_of(properties: dict[str, Any]) -> dict[str, Any]:
+    """Returns a copy that shares no list or dict with `properties`."""
+    is_flat = _MUTABLE.isdisjoint(map(type, properties.values()))
+    copied: dict[str, Any] = properties.copy() if is_flat else _detached(properties)
+    return copied
+
+
 class _Stored:
     """The properties that a node stores at one moment. An empty `path` is a link that resolves to no node."""
 
     def __init__(self, registry: quorate.Registry, path: str) -> None:
-        node = registry.find(path) if path else None
+        data, stat = _native.data_and_stat(registry, path) or (b"", None)
         self.path = path
-        self.changed_at = node.changed_at() if node else None
-        self.values: dict[str, Any] = (parse(node.data()) if node else None) or {}
+        self.changed_at = stat.changed_at if stat else None
+        self.values: dict[str, Any] = (parse(data) if stat else None) or {}
         self.linked_names = [name.removesuffix(LINK) for name in self.values if name.endswith(LINK)]
 
     def merged(self, linked: dict[str, Any]) -> dict[str, Any]:
@@ -99,18 +106,14 @@ class Reader:
         self._targets: dict[str, _Stored] = {}
         self._json = self._own, "{}", "{}"  # a node, the JSON of its linked values, and the JSON of both together
 
-    def copy(self) -> dict[str, Any]:
-        copied: dict[str, Any] = _detached(self.shared())
-        return copied
-
     def shared(self) -> dict[str, Any]:
-        """Like copy(), but the caller must not modify the result."""
+        """Returns all properties. The caller must not modify the result."""
         own = self._current()
         return own.merged(self._linked_values(own))
 
     def get(self, name: str) -> Any:
-        """Returns copy()[name]."""
-        # dict() calls this for each name, so the usual case avoids the call of _current().
+        """Returns a copy of shared()[name]."""
+        # The usual case avoids the call of _current().
         own = self._own
         if own.path != self._path or _native.changed_at(self._registry, own.path) != own.changed_at:
             own = self._current()
@@ -118,7 +121,7 @@ class Reader:
         return _detached(value) if type(value) in _MUTABLE else value
 
     def json(self) -> str:
-        """Returns to_json(copy())."""
+        """Returns to_json(shared())."""
         own = self._current()
         linked = self._linked_values(own)
         key, known = (own, to_json(linked)), self._json
@@ -132,7 +135,7 @@ class Reader:
     def _current(self) -> _Stored:
         own, path = self._own, self._path
         if (changed_at := _native.changed_at(self._registry, path)) is None:
-            path = quorate.resolve(self._registry, path)
+            path = _native.resolve_path(self._registry, path)
             changed_at = _native.changed_at(self._registry, path)
         if own.changed_at != changed_at or own.path != path:
             own = self._own = _Stored(self._registry, path)
@@ -147,22 +150,28 @@ class Reader:
         return target
 
     def _get_with_links(self, own: _Stored, name: str) -> object:
-        if isinstance(name, str) and (found := self._follow(own, name)):
-            is_replaced = name.endswith(LINK) and name in own.values and self._follow(own, name.removesuffix(LINK))
+        if isinstance(name, str) and (found := self._follow(own, name, {})):
+            is_replaced = name.endswith(LINK) and name in own.values and self._follow(own, name.removesuffix(LINK), {})
             if not is_replaced:
                 return found[0]
         raise KeyError(name)
 
     def _linked_values(self, own: _Stored) -> dict[str, Any]:
-        return {name: found[0] for name in own.linked_names if (found := self._follow(own, name))}
+        resolved: dict[tuple[str, str], _Stored] = {}
+        return {name: found[0] for name in own.linked_names if (found := self._follow(own, name, resolved))}
 
-    def _follow(self, node: _Stored, name: str) -> tuple[object] | None:
-        """Returns the property's value in a tuple, or None if it is missing, or its link is dangling or circular."""
+    def _follow(self, node: _Stored, name: str, resolved: dict[tuple[str, str], _Stored]) -> tuple[object] | None:
+        """Returns the property's value in a tuple, or None if it is missing, or its link is dangling or circular.
+
+        `resolved` collects the target of each node's path and link path, so that one read resolves them only once.
+        """
         for _ in range(_MOST_LINKS):
             if name in node.values:
                 return (node.values[name],)
             if name + LINK not in node.values:
                 break
             path, name = [*(str(node.values[name + LINK]).split() or [""]), name][:2]  # the link is PATH or PATH NAME
-            node = self._target(quorate.resolve(self._registry, posixpath.join(node.path, path)))
+            if (link := (node.path, path)) not in resolved:
+                resolved[link] = self._target(_native.resolve_path(self._registry, posixpath.join(*link)))
+            node = resolved[link]
         return None

@@ -1,5 +1,6 @@
 """The cost of a Client's reads follows their results. The tests count allocated bytes and parsed nodes."""
 
+import copy
 import json
 import tracemalloc
 
@@ -127,7 +128,72 @@ def test_modifying_a_returned_value_does_not_affect_later_reads(zk):
     zk.create("/settings", '{"list": [{"a": 1}], "same =>": ". list"}')
     settings = zk.properties("/settings")
     settings["list"][0]["a"] = settings["same"][0]["a"] = 2
-    copy = settings.copy()
-    copy["list"].clear()
-    assert copy.pop("same") == [{"a": 1}]
+    copied = settings.copy()
+    copied["list"].clear()
+    assert copied.pop("same") == [{"a": 1}]
     assert dict(settings) == {"list": [{"a": 1}], "same": [{"a": 1}]}
+
+
+def test_links_to_one_node_are_resolved_once_for_each_read(zk, monkeypatch):
+    zk.create("/a/values", '{"x": 1, "y": 2, "z =>": "values"}', makepath=True)
+    zk.create("/a/values/values", '{"z": 3}')  # the same link path leads here from /a/values
+    zk.set("/a", '{"x =>": "values", "y =>": "values", "z =>": "values"}')
+    settings, paths, resolve = zk.properties("/a"), [], quorate._native.resolve_path
+    monkeypatch.setattr(quorate._native, "resolve_path", lambda *given: paths.append(given[1]) or resolve(*given))
+    assert settings.copy() == {"x": 1, "y": 2, "z": 3}
+    assert paths == ["/a/values", "/a/values/values"]
+
+
+@pytest.fixture
+def real_zk(plant):
+    """Returns a Client outside the test kit, in which Properties cache their items. It has no background thread."""
+    client = quorate.Client(plant.found(1)[0])
+    client.create("/values", '{"n": 1}')
+    client.create("/settings", '{"own": 0, "list": [1], "n =>": "/values"}')
+    return client
+
+
+def test_dict_reads_only_the_mutable_properties_one_by_one(real_zk, monkeypatch):
+    settings, names, read = real_zk.properties("/settings"), [], quorate.Properties._read_item
+    monkeypatch.setattr(quorate.Properties, "_read_item", lambda self, name: names.append(name) or read(self, name))
+    assert dict(settings) == {"own": 0, "list": [1], "n": 1}
+    assert names == ["list"]
+    settings["list"].clear()
+    assert copy.copy(settings)["list"] == [1]
+    assert "n =>" not in settings and settings.get(5) is None
+    flat = real_zk.properties("/values")
+    flat.copy().clear()
+    assert dict(flat) == {"n": 1}
+
+
+def test_cached_properties_follow_a_wait_and_a_dispatch(plant, real_zk):
+    settings = real_zk.properties("/settings")
+    assert dict(settings)["n"] == 1
+    real_zk.set("/values", '{"n": 2}')
+    assert (settings["n"], dict(settings)["n"]) == (2, 2)
+    in_handler = []
+    real_zk.registry.set("/values", '{"n": 3}', done=lambda _: in_handler.append((settings["n"], dict(settings)["n"])))
+    assert plant.until(lambda: in_handler) == [(3, 3)]
+    assert settings["n"] == 3
+
+
+def test_properties_are_not_cached_if_the_registry_advances_during_their_read(real_zk, monkeypatch):
+    settings, shared = real_zk.properties("/settings"), quorate._properties.Reader.shared
+
+    def read_then_change(reader):
+        items = shared(reader)
+        real_zk.set("/values", "{}")
+        return items
+
+    with monkeypatch.context() as patch:
+        patch.setattr(quorate._properties.Reader, "shared", read_then_change)
+        assert settings.copy()["n"] == 1
+    assert "n" not in settings
+
+
+def test_cached_properties_raise_left_once_the_coordinator_is_closed(plant, real_zk):
+    settings = real_zk.properties("/settings")
+    assert dict(settings)["own"] == 0
+    plant.coordinators[0].close()
+    with pytest.raises(quorate.Error, match="closed"):
+        settings["own"]
