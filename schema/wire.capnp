@@ -380,6 +380,16 @@ struct Append {
   handOver @14 :UInt8;          # raft::HandOver, for a receiver that is stopping
   diskStalled @15 :Bool;        # see AppendReply.diskStalled
   silentHolder @16 :Bool;       # see GroupStatus::silent_holder; 0.5.0 ignores it
+  heldByAll @17 :UInt64;        # every member holds the log up to this index; 0 from 0.5.0
+}
+
+# Describes a run of entries in a flat Append (src/wire/flat_frames.h). Its size is fixed.
+struct FlatRun {
+  term @0 :UInt64;
+  checksum @1 :UInt32;          # of the first entry; unless it is 0, the others count up from it
+  count @2 :UInt32;             # the number of entries
+  bytes @3 :UInt32;             # the size of their data
+  isApplication @4 :Bool;       # the entries are Entry.application, and otherwise Entry.command
 }
 
 # The entries of an Append, with each ballot (Log.CastVote) reduced to six bytes. The receiver

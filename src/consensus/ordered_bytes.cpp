@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/shared_array.h"
 
 namespace quorate::consensus {
 
@@ -67,6 +66,32 @@ bool is_ordered_head(const char* head) {
            (base::load_le64(head + at_from_high) | base::load_le64(head + at_from_low)) != 0;
 }
 
+/// Returns the data of `text` if that is an encoded message as to_bytes() writes it.
+std::optional<std::string_view> data_of_first(std::string_view text) {
+    const std::optional<std::string_view> data = ordered_data_in(text);
+    return data && is_ordered_head(text.data()) ? data : std::nullopt;
+}
+
+/// Returns the data of `next` if that continues the run whose first message has `first_data`, the
+/// result of data_of_first(), at `position`.
+inline std::optional<std::string_view> data_of_following(std::string_view first_data,
+                                                         std::string_view next,
+                                                         std::size_t position) {
+    const char* const head = first_data.data() - ordered_head_bytes;
+    const std::optional<std::string_view> data = ordered_data_in(next);
+    if (!data) return std::nullopt;
+    const Word request = base::load_le64(next.data() + at_request);
+    Word difference = (request - position) ^ base::load_le64(head + at_request);
+    for (std::size_t at = 0; at < at_data; at += sizeof(Word)) {
+        if (at != at_request)
+            difference |= base::load_le64(next.data() + at) ^ base::load_le64(head + at);
+    }
+    if (difference != 0 || request < position) return std::nullopt;
+    const bool for_machine = (base::load_le64(head + at_marks) & for_machine_bit) != 0;
+    if (for_machine && !AddressedCommand::share_machine(first_data, *data)) return std::nullopt;
+    return data;
+}
+
 }  // namespace
 
 void write_ordered_head(const OrderedMessage& message, char* at) {
@@ -85,13 +110,15 @@ void write_ordered_head(const OrderedMessage& message, char* at) {
 }
 
 Payload to_bytes(const OrderedMessage& message) {
-    return RunEncoder(message, ordered_size(message.data.size())).next(message.data.view());
+    RunEncoder encoder(message, 1, ordered_size(message.data.size()));
+    encoder.add(message.data.view());
+    return std::move(encoder).finish().bytes();
 }
 
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
     const char* const head = bytes.view().data();
-    const std::optional<std::string_view> data = ordered_data_in(bytes.view());
-    if (!data || !is_ordered_head(head)) return false;
+    const std::optional<std::string_view> data = data_of_first(bytes.view());
+    if (!data) return false;
     const Word marks = base::load_le64(head + at_marks);
     message.from = {base::load_le64(head + at_from_high), base::load_le64(head + at_from_low)};
     message.request = base::load_le64(head + at_request);
@@ -106,48 +133,52 @@ bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
     return true;
 }
 
-bool RunTail::extend(const Payload& first, const Payload& next) {
-    const char* const head = first.view().data();
-    const char* const start = head + first.size();
-    const char* const other = next.view().data();
-    if (other != start + bytes_.size() || next.owner() != first.owner()) return false;
-    const std::optional<std::string_view> first_data = ordered_data_in(first.view());
-    const std::optional<std::string_view> data = ordered_data_in(next.view());
-    if (!first_data || !data || (empty() && !is_ordered_head(head))) return false;
-    const Word request = base::load_le64(other + at_request);
-    if (request <= count_ || request - count_ - 1 != base::load_le64(head + at_request) ||
-        std::memcmp(other, head, at_request) != 0 ||
-        std::memcmp(other + at_sent_ns, head + at_sent_ns, at_data - at_sent_ns) != 0)
-        return false;
-    if ((base::load_le64(head + at_marks) & for_machine_bit) != 0 &&
-        !AddressedCommand::share_machine(*first_data, *data))
-        return false;
-    bytes_ = {start, bytes_.size() + next.size()};
-    data_bytes_ += data->size();
-    ++count_;
-    return true;
+bool continues_run(std::string_view first, std::string_view next, std::size_t position) {
+    const std::optional<std::string_view> first_data = data_of_first(first);
+    return first_data && data_of_following(*first_data, next, position);
 }
 
-RunEncoder::RunEncoder(const OrderedMessage& first, std::size_t bytes)
-    : request_(first.request),
-      buffer_(base::shared_array_for_overwrite<Word>(bytes / sizeof(Word))),
-      free_(reinterpret_cast<char*>(buffer_.get())),
-      end_(free_ + bytes) {
+std::size_t encoded_bytes_of(std::string_view run, std::size_t count) {
+    std::size_t bytes = 0;
+    for (; count > 0; --count) bytes += ordered_size(data_of(run.substr(bytes)).size());
+    return bytes;
+}
+
+RunTail::RunTail(const base::PayloadList& commands, std::size_t first) {
+    const std::size_t following = commands.count() - first - 1;
+    const auto first_data = following > 0 ? data_of_first(commands.view(first)) : std::nullopt;
+    if (!first_data) return;
+    std::size_t count = 0;
+    std::size_t data_bytes = 0;
+    for (; count < following; ++count) {
+        const auto data =
+            data_of_following(*first_data, commands.view(first + count + 1), count + 1);
+        if (!data) break;
+        data_bytes += data->size();
+    }
+    bytes_ = commands.view(first + 1, count);
+    count_ = count;
+    data_bytes_ = data_bytes;
+}
+
+RunEncoder::RunEncoder(const OrderedMessage& first, std::size_t count, std::size_t bytes)
+    : request_(first.request), builder_(count, bytes), bytes_left_(bytes), messages_left_(count) {
     write_ordered_head(first, head_.data());
 }
 
-Payload RunEncoder::next(std::string_view data) {
+void RunEncoder::add(std::string_view data) {
     const std::size_t bytes = ordered_size(data.size());
-    QUORATE_CHECK(bytes <= static_cast<std::size_t>(end_ - free_),
+    QUORATE_CHECK(messages_left_ > 0 && bytes <= bytes_left_,
                   "a run's messages must fit into the size that was announced");
-    char* const at = std::exchange(free_, free_ + bytes);
-    base::store_le64(free_ - sizeof(Word), 0);  // the padding after the data
-    std::ranges::copy(head_, at);
+    --messages_left_;
+    bytes_left_ -= bytes;
+    char* const at = builder_.end();
+    base::store_le64(at + bytes - sizeof(Word), 0);  // the padding after the data
+    std::memcpy(at, head_.data(), ordered_head_bytes);
     base::store_le64(at + at_request, request_++);
     base::store_le64(at + at_data, pointer_to_bytes(data.size()));
     std::ranges::copy(data, at + ordered_head_bytes);
-    if (free_ == end_) return {{at, bytes}, std::move(buffer_)};
-    return {{at, bytes}, buffer_};
+    builder_.add(bytes);
 }
 
 }  // namespace quorate::consensus

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/little_endian.h"
+#include "base/payload_list.h"
 #include "consensus/commands.h"
 
 namespace quorate::consensus {
@@ -19,6 +20,12 @@ constexpr std::size_t ordered_size(std::size_t data_bytes) {
     return (ordered_head_bytes + data_bytes + 7) / 8 * 8;
 }
 
+/// Returns the data of the valid encoding with which `encoded` begins.
+inline std::string_view data_of(std::string_view encoded) {
+    const char* const data = encoded.data() + ordered_head_bytes;
+    return {data, static_cast<std::size_t>(base::load_le64(data - 8) >> 35)};  // a list pointer
+}
+
 Payload to_bytes(const OrderedMessage& message);
 /// Writes only the header to `at`, for a caller that has already placed the data after it.
 void write_ordered_head(const OrderedMessage& message, char* at);
@@ -29,22 +36,27 @@ void write_ordered_head(const OrderedMessage& message, char* at);
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message);
 
 /// A *run* is a sequence of messages that differ only in their data and have consecutive request
-/// numbers. It is unrelated to a durable member's run number. Each message is a log entry of its
-/// own, but their encodings are adjacent in one buffer, so that a member can handle them as a unit.
+/// numbers. The commands of a run address the same state machine. A run is unrelated to a durable
+/// member's run number. Each message is a log entry of its own, but their encodings are adjacent in
+/// one buffer, so that a member can handle them as a unit.
 ///
-/// Runs exist only in memory, and members may divide the same log into runs differently. Handling a
-/// run must therefore have the same effect as handling its messages one by one.
+/// Members may divide the same log into runs differently. Handling a run must therefore have the
+/// same effect as handling its messages one by one.
 ///
-///   RunTail tail;
-///   while (tail.extend(first->data, next->data)) ++next;
-///   machine.apply(first->index, first->data, tail);
+/// Returns whether the encoding `next` can be the message at `position` of a run that begins with
+/// the encoding `first`, which has position 0.
+bool continues_run(std::string_view first, std::string_view next, std::size_t position);
+/// Returns the size of the first `count` encodings in `run`, which RunEncoder has written.
+std::size_t encoded_bytes_of(std::string_view run, std::size_t count);
+
+/// A view of the messages of a run after the first, whose Payload keeps them alive.
 ///
-/// A RunTail is a view of the messages after the first, whose Payload keeps them alive.
+///   machine.apply(index, commands.at(position), RunTail(commands, position));
 class RunTail {
 public:
-    /// Adds the encoding `next`, or returns false if it does not continue the run that begins with
-    /// the encoding `first`. The commands of a run address the same state machine.
-    bool extend(const Payload& first, const Payload& next);
+    RunTail() = default;
+    /// Has the elements of `commands` that continue the run which begins at position `first`.
+    RunTail(const base::PayloadList& commands, std::size_t first);
 
     bool empty() const { return count_ == 0; }
     std::size_t size() const { return count_; }
@@ -52,13 +64,12 @@ public:
     std::size_t data_bytes() const { return data_bytes_; }
     /// Removes the next message, which must exist, and returns its data.
     std::string_view pop_front() {
-        const char* const data = bytes_.data() + ordered_head_bytes;
-        const std::size_t bytes = base::load_le64(data - 8) >> 35;  // a Cap'n Proto list pointer
-        bytes_.remove_prefix(ordered_size(bytes));
-        data_bytes_ -= bytes;
+        const std::string_view data = data_of(bytes_);
+        bytes_.remove_prefix(ordered_size(data.size()));
+        data_bytes_ -= data.size();
         --count_;
         __builtin_prefetch(bytes_.data() + ordered_head_bytes - 8);
-        return {data, bytes};
+        return data;
     }
 
 private:
@@ -70,18 +81,19 @@ private:
 /// Encodes a run into one buffer, which its log entries then share.
 class RunEncoder {
 public:
-    /// `first` supplies every field but the data. `bytes` is the sum of the ordered_size() of the
-    /// messages that next() will encode.
-    RunEncoder(const OrderedMessage& first, std::size_t bytes);
-    /// Returns the encoding of the next message, which is identical to that of to_bytes().
-    Payload next(std::string_view data);
+    /// `first` supplies every field but the data. The caller will add `count` messages, whose
+    /// ordered_size() is `bytes` in total.
+    RunEncoder(const OrderedMessage& first, std::size_t count, std::size_t bytes);
+    void add(std::string_view data);
+    /// Returns the encodings, which are identical to those of to_bytes().
+    base::PayloadList finish() && { return std::move(builder_).finish(); }
 
 private:
     std::array<char, ordered_head_bytes> head_{};
     std::uint64_t request_;
-    std::shared_ptr<std::uint64_t[]> buffer_;
-    char* free_;
-    char* end_;
+    base::PayloadList::Builder builder_;
+    std::size_t bytes_left_;
+    std::size_t messages_left_;
 };
 
 }  // namespace quorate::consensus

@@ -14,14 +14,15 @@ namespace quorate::io {
 /// iteration. The bound keeps a flood from delaying the timers.
 inline constexpr std::size_t max_inputs_per_turn = 1024;
 
-/// The maximum size of a run's encoding. Its whole buffer stays allocated while the component
+/// The maximum size of a run's encoding, with its table of offsets. Its whole buffer stays allocated while the component
 /// retains one of its messages.
 inline constexpr std::size_t max_run_bytes = 32'000;
 
 /// Returns whether the single request `next` can join `run`.
 inline bool continues(const SendOrdered& run, const SendOrdered& next) {
     const std::size_t bytes = consensus::ordered_size(run.data.size()) + run.following_bytes +
-                              consensus::ordered_size(next.data.size());
+                              consensus::ordered_size(next.data.size()) +
+                              (run.following.size() + 2) * base::PayloadList::start_bytes;
     return next.request == run.end() && bytes <= max_run_bytes && !run.start && !next.start &&
            next.as_leader == run.as_leader && next.for_machine == run.for_machine &&
            (!run.for_machine ||

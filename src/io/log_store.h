@@ -15,7 +15,7 @@
 
 #include "quorate/metrics.h"
 #include "quorate/result.h"
-#include "raft/types.h"
+#include "raft/entries.h"
 
 namespace quorate::io {
 

@@ -33,6 +33,7 @@ public:
     /// The next event, which must exist, is either outcome() or message().
     bool starts_with_outcome() const { return request_ != 0 && events_ % 2 == 0; }
     std::uint64_t index() const { return first_.index; }
+    RequestId request() const { return request_; }
     RequestDone outcome() const { return {request_, {}, index(), {}}; }
     Message message() const {
         return {first_.from,
@@ -45,6 +46,12 @@ public:
                 first_.epoch,
                 first_.term,
                 first_.age};
+    }
+    /// Turns `earlier`, an earlier message() of this run, into the current one.
+    void update(Message& earlier) const {
+        base::set_view(earlier.data, data_);
+        earlier.index = index();
+        earlier.age = first_.age;
     }
     void pop_front() {
         const bool is_outcome = starts_with_outcome();

@@ -195,10 +195,8 @@ void Raft::become_leader(Moment now) {
     leading_.progress.clear();
     sync_progress(Start::replicate);
     leading_.pace.begin(now.monotonic);
-    leading_.uncommitted_bytes = 0;
-    for (Index index = commit_index_ + 1; index <= log_.last_index(); ++index) {
-        leading_.uncommitted_bytes += counted_bytes(log_.at(index));
-    }
+    leading_.uncommitted_bytes = counted_bytes(log_.last_index() - commit_index_,
+                                               log_.data_bytes(commit_index_, log_.last_index()));
     // An entry of its own term, so that those of earlier terms can be committed (section 3.6.2).
     append_own(EntryKind::noop, noop_data(options_.token), nullptr);
     leading_.first_own_index = log_.last_index();

@@ -8,12 +8,15 @@
 
 namespace quorate::raft {
 
-/// Returns the size of the entry's data plus a fixed overhead. The overhead is a constant rather
+/// Returns the size of `count` entries with `data_bytes` of data. The overhead is a constant rather
 /// than sizeof(Entry), so that leaders and seeded simulations behave identically on every platform.
+inline std::size_t counted_bytes(std::size_t count, std::size_t data_bytes) {
+    constexpr std::size_t overhead = 72;
+    return count * overhead + data_bytes;
+}
+
 inline std::size_t counted_bytes(const Entry& entry) {
-    constexpr std::size_t itself = 72;
-    static_assert(sizeof(Entry) <= itself);
-    return itself + entry.data.size();
+    return counted_bytes(1, entry.data.size());
 }
 
 }  // namespace quorate::raft

@@ -4,29 +4,54 @@
 // Such a leader appends other entries under indexes and a term that it has used before, so an index
 // and a term no longer identify an entry. Each entry therefore carries a running checksum.
 #include <algorithm>
+#include <array>
 #include <functional>
+#include <limits>
 #include <string_view>
 
 #include "raft/raft.h"
 
 namespace quorate::raft {
 
-/// Returns the checksum of `entry`, which this leader is about to append. Other members only copy
-/// and compare the value, so the hash function may differ between builds. Returns 0 for a no-op.
-std::uint32_t Raft::next_checksum(const Entry& entry) const {
-    if (entry.kind == EntryKind::noop) return 0;
-    std::uint64_t sum = log_.checksum_at(log_.last_index());
-    const auto add = [&sum](std::uint64_t value) {
-        sum = (sum ^ value) * 0x9e3779b97f4a7c15U;
-        sum ^= sum >> 32;
-    };
-    add(std::hash<std::string_view>{}(entry.data.view()));
-    if (const Configuration* changed = entry.configuration.get()) {
-        for (const MemberId id : changed->everyone()) add(id.high ^ id.low);
-        add(changed->voters.size());
-        add(changed->seats);
+namespace {
+
+void mix(std::uint64_t& sum, std::uint64_t value) {
+    sum = (sum ^ value) * 0x9e3779b97f4a7c15U;
+    sum ^= sum >> 32;
+}
+
+/// Uses eight independent sums, because std::hash waits for each multiplication in turn.
+void mix(std::uint64_t& sum, std::string_view bytes) {
+    constexpr std::size_t word = sizeof(std::uint64_t);
+    std::array<std::uint64_t, 8> sums{};
+    mix(sum, bytes.size());
+    for (; bytes.size() >= sizeof sums; bytes.remove_prefix(sizeof sums)) {
+        for (std::size_t i = 0; i < sums.size(); ++i)
+            mix(sums[i], base::load_le64(bytes.data() + i * word));
     }
-    return std::max(static_cast<std::uint32_t>(sum), 1U);
+    for (const std::uint64_t each : sums) mix(sum, each);
+    mix(sum, std::hash<std::string_view>{}(bytes));
+}
+
+}  // namespace
+
+/// Returns the first checksum of `run`, which this leader is about to append. It covers the whole
+/// run, so that the checksum of each entry does. Other members only copy and compare the value, so
+/// the hash function may differ between builds. Returns 0 for a no-op.
+std::uint32_t Raft::next_checksum(const Run& run) const {
+    if (run.kind == EntryKind::noop) return 0;
+    std::uint64_t sum = log_.checksum_at(log_.last_index());
+    mix(sum, run.data.bytes().view());
+    if (run.size() > 1) mix(sum, run.data.starts());
+    if (const Configuration* changed = run.configuration.get()) {
+        for (const MemberId id : changed->everyone()) mix(sum, id.high ^ id.low);
+        mix(sum, changed->voters.size());
+        mix(sum, changed->seats);
+    }
+    // No checksum of the run may wrap around to 0.
+    const auto highest =
+        static_cast<std::uint32_t>(std::numeric_limits<std::uint32_t>::max() - run.size());
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(sum), 1, highest);
 }
 
 HeldEntry Raft::held_entry(Index index) const {
@@ -46,6 +71,7 @@ Index Raft::find_fork(const Append& append) const {
     if (is_fork_of_log(
             {append.prev_index, append.prev_term, append.prev_token, append.prev_checksum}))
         return append.prev_index;
+    if (append.prev_index >= log_.last_index()) return 0;
     std::uint32_t token = append.prev_token;
     for (const Entry& entry : append.entries) {
         if (entry.index > log_.last_index()) break;

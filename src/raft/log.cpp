@@ -39,20 +39,21 @@ Index Log::last_index() const {
 }
 
 Term Log::last_term() const {
-    return entries_.empty() ? before_first_term_ : entries_.back().term;
+    return entries_.empty() ? before_first_term_ : entries_.runs().back().term;
 }
 
 std::optional<Term> Log::term_at(Index index) const {
     if (index + 1 == first_index()) return before_first_term_;
     if (index < first_index() || index > last_index()) return std::nullopt;
-    return entries_[index - first_index()].term;
+    return entries_.find(index - first_index()).run().term;
 }
 
 std::uint32_t Log::checksum_at(Index index) const {
     if (index + 1 < first_index() || index > last_index()) return 0;
     if (index == adopted_index_) return adopted_checksum_;
     if (index < first_index()) return before_first_checksum_;
-    return index == last_index() ? entries_.back().checksum : at(index).checksum;
+    const auto entry = entries_.find(index - first_index());
+    return entry.run().checksum_at(entry.offset());
 }
 
 bool Log::is_forked_at(Index index, Term term, std::uint32_t checksum) const {
@@ -67,7 +68,7 @@ void Log::adopt_checksum(Index index, std::uint32_t checksum) {
     adopted_checksum_ = checksum;
 }
 
-const Entry& Log::at(Index index) const {
+Entry Log::at(Index index) const {
     QUORATE_CHECK(index <= last_index(), "the index must be within the log");
     return *find(index);
 }
@@ -78,43 +79,59 @@ Entries::const_iterator Log::find(Index index) const {
     return entries_.find(index - first_index());
 }
 
+std::size_t Log::data_bytes(Index before, Index last) const {
+    QUORATE_CHECK(before + 1 >= first_index() && before <= last && last <= last_index(),
+                  "the indexes must be within the log");
+    return entries_.data_bytes(before + 1 - first_index(), last - before);
+}
+
 Entries Log::slice(Index from, std::size_t max_entries, std::size_t max_bytes) const {
     if (from > last_index() || max_entries == 0) return {};
     QUORATE_CHECK(from >= first_index(), "cannot read entries before the log's first index");
     const std::size_t most = std::min<std::size_t>(last_index() - from + 1, max_entries);
     std::size_t count = 0;
     std::size_t bytes = 0;
-    for (auto entry = find(from); count < most; ++entry, ++count) {
-        bytes += entry->data.size();
-        if (count > 0 && bytes > max_bytes) break;
+    for (auto next = find(from); count < most;) {
+        const base::PayloadList& data = next.run().data;
+        const std::size_t taken = std::min(most - count, data.count() - next.offset());
+        bytes += data.view(next.offset(), taken).size();
+        if (bytes > max_bytes) break;
+        count += taken;
+        next.skip(taken);
+    }
+    if (count == 0) {
+        auto next = find(from);
+        bytes = next.data_bytes();
+        for (count = 1; count < most && (bytes += (++next).data_bytes()) <= max_bytes;) ++count;
     }
     return entries_.part(from - first_index(), count);
 }
 
-void Log::append(Entry entry) {
-    note(entry, last_index() + 1, last_term());
-    entries_.push_back(std::move(entry));
+void Log::append(Run run) {
+    note(run, last_index() + 1, last_term());
+    entries_.append(std::move(run));
 }
 
 void Log::append(const Entries& entries) {
-    Index index = last_index();
+    Index index = last_index() + 1;
     Term term = last_term();
-    for (const Entry& entry : entries) {
-        note(entry, ++index, term);
-        term = entry.term;
+    for (const Run& run : entries.runs()) {
+        note(run, index, term);
+        index += run.size();
+        term = run.term;
     }
     entries_.append(entries);
 }
 
 /// What comes next, at `index` and behind one of the term `before`.
-void Log::note(const Entry& entry, Index index, Term before) {
-    QUORATE_CHECK(entry.index == index, "entry indexes must be consecutive");
-    QUORATE_CHECK(entry.term >= before, "terms must not decrease along the log");
-    terms_.extend({entry.term, index, entry.token()});
-    if (entry.kind != EntryKind::configuration) return;
-    QUORATE_CHECK(entry.configuration != nullptr,
+void Log::note(const Run& run, Index index, Term before) {
+    QUORATE_CHECK(run.index == index, "entry indexes must be consecutive");
+    QUORATE_CHECK(run.term >= before, "terms must not decrease along the log");
+    terms_.extend({run.term, index, run.token()});
+    if (run.kind != EntryKind::configuration) return;
+    QUORATE_CHECK(run.configuration != nullptr,
                   "a configuration entry must contain a configuration");
-    configurations_.push_back({entry.index, entry.configuration});
+    configurations_.push_back({index, run.configuration});
 }
 
 void Log::truncate_from(Index index) {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "raft/types.h"
+#include "raft/entries.h"
 
 namespace quorate::raft {
 
@@ -29,13 +29,16 @@ public:
     bool is_forked_at(Index index, Term term, std::uint32_t checksum) const;
     /// Records the leader's checksum for `index`, unless one is known. Keeps only the latest.
     void adopt_checksum(Index index, std::uint32_t checksum);
-    const Entry& at(Index index) const;  ///< must be held
+    Entry at(Index index) const;  ///< must be held
     /// … or one behind the last.
     Entries::const_iterator find(Index index) const;
-    /// Entries from `from` on, up to both bounds, at least one if there is one.
+    /// Returns the size of the data of the entries after `before` up to `last`, which are held.
+    std::size_t data_bytes(Index before, Index last) const;
+    /// Returns entries from `from` on, up to both bounds, and at least one if there is one. Only
+    /// the first run may be split to meet `max_bytes`.
     Entries slice(Index from, std::size_t max_entries, std::size_t max_bytes) const;
 
-    void append(Entry entry);             ///< index must follow the last
+    void append(Run run);                 ///< index must follow the last
     void append(const Entries& entries);  ///< likewise, one after the other
     void truncate_from(Index index);      ///< forgets `index` and all behind it
     /// A new snapshot at an index that the log holds; keeps `keep` entries before it for slow
@@ -59,7 +62,7 @@ public:
     Index last_index_with_term_at_most(Term term, Index from) const;
 
 private:
-    void note(const Entry& entry, Index index, Term before);
+    void note(const Run& run, Index index, Term before);
 
     std::shared_ptr<const Snapshot> snapshot_;
     Index kept_ = 0;  ///< entries held that the snapshot covers too

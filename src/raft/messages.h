@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "raft/types.h"
+#include "raft/entries.h"
 
 namespace quorate::raft {
 
@@ -105,6 +105,7 @@ struct Append {
     HandOver hand_over = HandOver::unknown;  ///< set only for a receiver that is stopping
     bool disk_stalled = false;               ///< Raft::set_disk_stalled()
     bool silent_holder = false;              ///< Raft::set_silent_holder()
+    Index held_by_all = 0;                   ///< Raft::held_by_all()
 };
 /// Whether two Appends of one leader differ in their receivers' ranks alone, so that what is built
 /// of one can be sent as the other. A witness gets withheld what a member gets whole.

@@ -13,9 +13,7 @@ namespace {
 
 /// Returns whether `entries` are large enough to be a piece of an upload.
 bool is_bulk_data(const Entries& entries) {
-    std::size_t bytes = 0;
-    for (const Entry& entry : entries) bytes += entry.data.size();
-    return bytes >= base::SendWindow::smallest_piece_bytes;
+    return entries.data_bytes() >= base::SendWindow::smallest_piece_bytes;
 }
 
 void check_usable(const Options& options) {
@@ -41,7 +39,7 @@ Raft::Raft(Options options, Moment now, std::shared_ptr<const Snapshot> base, Ha
       hard_state_(hard_state),
       given_hard_state_(hard_state) {
     check_usable(options_);
-    for (const Entry& entry : restored) following_.lacks_data |= entry.withheld();
+    for (const Run& run : restored.runs()) following_.lacks_data |= run.withheld();
     log_.append(restored);
     // A received state may be of a later term than anything this member has voted in.
     if (log_.last_term() > hard_state_.term) hard_state_ = {log_.last_term(), {}};
@@ -84,9 +82,9 @@ void Raft::receive(Moment now, MemberId from, const Message& message) {
     }
 }
 
-Result<Index> Raft::propose(Moment now, Payload command, EntryKind kind) {
+Result<Index> Raft::propose(Moment now, base::PayloadList commands, EntryKind kind) {
     QUORATE_CHECK(
-        kind == EntryKind::command || (kind == EntryKind::application && command.size() > 0),
+        kind == EntryKind::command || (kind == EntryKind::application && commands.bytes().size() > 0),
         "only commands and non-empty application data can be proposed");
     if (role_ != Role::leader) {
         return Error{ErrorCode::not_leader,
@@ -101,24 +99,24 @@ Result<Index> Raft::propose(Moment now, Payload command, EntryKind kind) {
                      "too much uncommitted data in the leader's log: retry when some of it has "
                      "been committed"};
     }
+    const std::size_t room = options_.max_uncommitted_bytes - leading_.uncommitted_bytes;
+    std::size_t count = commands.count();
+    while (counted_bytes(count - 1, commands.bytes_before(count - 1)) >= room) --count;
+    if (count < commands.count()) commands = commands.part(0, count);
     leading_.notices.note_proposal(now.monotonic);
-    append_own(kind, std::move(command), nullptr);
+    append_own(kind, std::move(commands), nullptr);
     return log_.last_index();
 }
 
 /// The leader only appends to its log (section 3.5, Leader Append-Only).
-void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Configuration> changed) {
-    Entry entry;
-    entry.term = hard_state_.term;
-    entry.index = log_.last_index() + 1;
-    entry.kind = kind;
-    entry.data = std::move(data);
-    entry.configuration = std::move(changed);
-    entry.checksum = next_checksum(entry);
-    leading_.uncommitted_bytes += counted_bytes(entry);
+void Raft::append_own(EntryKind kind, base::PayloadList data,
+                      std::shared_ptr<const Configuration> changed) {
+    Run run{hard_state_.term, log_.last_index() + 1, kind, 0, std::move(data), std::move(changed)};
+    run.checksum = next_checksum(run);
+    leading_.uncommitted_bytes += counted_bytes(run.size(), run.data.bytes().size());
     // Followers must react to votes, timed actions and membership changes at once.
-    if (kind != EntryKind::application) leading_.notices.interrupt(entry.index);
-    log_.append(std::move(entry));
+    if (kind != EntryKind::application) leading_.notices.interrupt(run.last_index());
+    log_.append(std::move(run));
 }
 
 void Raft::become_follower(Moment now, Term term, MemberId leader) {
@@ -234,7 +232,7 @@ void Raft::give_out_log(Moment now, Output& out, std::size_t most_committed) {
     out.last_persisting = log_.last_index();
     if (commit_index_ > handed_out_ && most_committed > 0) {
         out.committed = log_.slice(handed_out_ + 1, commit_index_ - handed_out_, most_committed);
-        handed_out_ = out.committed.back().index;
+        handed_out_ += out.committed.size();
     }
     record.last = out.last_persisting;
     record.hard_state = out.hard_state.has_value();

@@ -147,10 +147,12 @@ public:
     void tick(Moment now);
     /// A message of this incarnation for this member. `from` need not be in the configuration.
     void receive(Moment now, MemberId from, const Message& message);
-    /// Appends a command (leader only). The index is where it stands if it commits. Of an
-    /// `application` entry, witnesses keep term and index alone; it must not be empty.
-    /// Errors: not_leader; would_block over max_uncommitted_bytes or while leadership is handed on.
-    Result<Index> propose(Moment now, Payload command, EntryKind kind = EntryKind::command);
+    /// Appends the commands as one run (leader only), and returns the index of the last entry. It
+    /// appends only those that begin below max_uncommitted_bytes. Of an `application` entry,
+    /// witnesses keep term and index alone; it must not be empty.
+    /// Errors: not_leader; would_block if no command fits, or while leadership is handed on.
+    Result<Index> propose(Moment now, base::PayloadList commands,
+                          EntryKind kind = EntryKind::command);
     /// Asks for a linearizable read (section 6.4; leader only); `read` is the caller's name for it.
     /// The answer is in Output::reads_ready, or reads_lost, once: of reads that come in one turn,
     /// one round of heartbeats answers all. A lease answers none: another leader may commit while
@@ -362,6 +364,9 @@ public:
     /// nobody lacks any. Who cuts the log keeps it, as far as there is room: who loses the log is
     /// sent a state, and then all that came since.
     Index needed_after(Moment now) const;
+    /// Returns a committed index up to which every member of the configuration held the log at a
+    /// recent commit, or 0. A follower repeats its leader's value.
+    Index held_by_all() const { return held_by_all_; }
     /// Whether a leader is heard: it is one itself, or had an Append within election_max.
     bool hears_leader(Moment now) const;
     /// Returns when (CLOCK_MONOTONIC) the leader first contradicted a committed entry, or `never`.
@@ -385,7 +390,7 @@ private:
     // ---- raft.cpp: terms and roles ----
     void become_follower(Moment now, Term term, MemberId leader);
     void arm_election_timer(Moment now);
-    void append_own(EntryKind kind, Payload data, std::shared_ptr<const Configuration> changed);
+    void append_own(EntryKind kind, base::PayloadList data, std::shared_ptr<const Configuration> changed);
     void truncate_log(Index from);
     void send(MemberId to, Message message) { requests_.push_back({to, std::move(message)}); }
     void reply(MemberId to, Message message) { replies_.push_back({to, std::move(message)}); }
@@ -485,7 +490,7 @@ private:
     void answer_ahead_of_disk(std::vector<Outgoing>& send_now);
 
     // ---- forks.cpp ----
-    std::uint32_t next_checksum(const Entry& entry) const;
+    std::uint32_t next_checksum(const Run& run) const;
     HeldEntry held_entry(Index index) const;
     bool is_fork_of_log(const HeldEntry& theirs) const;
     Index find_fork(const Append& append) const;
@@ -637,6 +642,7 @@ private:
     Role role_ = Role::follower;
     MemberId leader_;
     Index commit_index_ = 0;
+    Index held_by_all_ = 0;
     Trigger trigger_ = Trigger::none;
     bool declines_ = false;
     Attention attention_ = Attention::unknown;

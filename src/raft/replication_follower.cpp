@@ -38,6 +38,7 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     answer.accepted = taken == Taken::all;
     if (answer.accepted) {
         commit_index_ = std::max(commit_index_, std::min(append.commit, match));
+        held_by_all_ = std::min(append.held_by_all, commit_index_);
         if (append.entries.empty()) log_.adopt_checksum(match, append.prev_checksum);
         // Entries after `match` were not compared, and differ if the leader was restored from a
         // backup. They must not count towards a new commit, or exceed the leader's log. Those that
@@ -142,9 +143,11 @@ Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append, 
         ++known;
     }
     if (known == append.entries.size()) return Taken::all;
-    const Entries fresh = append.entries.part(known, append.entries.size() - known);
-    if (fresh.front().index <= log_.last_index()) truncate_log(fresh.front().index);
-    for (const Entry& entry : fresh) following_.lacks_data |= entry.withheld();
+    const Entries rest = append.entries.part(known, known > 0 ? append.entries.size() - known : 0);
+    const Entries& fresh = known > 0 ? rest : append.entries;
+    if (const Index first = fresh.runs().front().index; first <= log_.last_index())
+        truncate_log(first);
+    for (const Run& run : fresh.runs()) following_.lacks_data |= run.withheld();
     log_.append(fresh);
     return Taken::all;
 }

@@ -220,8 +220,7 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         entries = log_.slice(progress.next, most, max_bytes);
         if (witness) entries = without_application_data(entries);
         progress.next += entries.size();  // optimistic: the pipeline doesn't wait (section 10.2.1)
-        std::size_t bytes = 0;
-        for (const Entry& entry : entries) bytes += counted_bytes(entry);
+        const std::size_t bytes = counted_bytes(entries.size(), entries.data_bytes());
         progress.in_flight.push_back({prev, progress.next - 1, bytes, now.elapsed});
         if (catches_up) progress.window.sent(now.elapsed, progress.next - 1, bytes);
         progress.in_flight_bytes += bytes;
@@ -280,6 +279,7 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
     append.prev_checksum = log_.checksum_at(prev);
     append.disk_stalled = disk_stalled_;
     append.silent_holder = silent_holder_;
+    append.held_by_all = held_by_all_;
     if (progress.stopping)
         append.hand_over = configuration().contains(id) ? hand_over_ : HandOver::unneeded;
     append.commit = leading_.notices.index();
@@ -436,12 +436,13 @@ void Raft::evaluate_commit(Moment now) {
 void Raft::advance_commit_as_leader(Moment now, Index index) {
     QUORATE_CHECK(index <= log_.last_index(),
                   "the commit index must not exceed the last log index");
-    auto entry = log_.find(commit_index_ + 1);
-    for (Index at = commit_index_ + 1; at <= index; ++at, ++entry) {
-        const std::size_t bytes = counted_bytes(*entry);
-        leading_.uncommitted_bytes -= bytes;
-        leading_.pace.note_committed(now.monotonic, bytes);
-    }
+    const std::size_t bytes =
+        counted_bytes(index - commit_index_, log_.data_bytes(commit_index_, index));
+    leading_.uncommitted_bytes -= bytes;
+    leading_.pace.note_committed(now.monotonic, bytes);
+    held_by_all_ = index;
+    for (const auto& [id, progress] : leading_.progress)
+        held_by_all_ = std::min(held_by_all_, progress.match);
     leading_.notices.note_commit(now.monotonic, index - commit_index_);
     commit_index_ = index;
     leave_joint_if_committed(now);

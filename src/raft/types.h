@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/shared_sequence.h"
 #include "base/time.h"
 #include "base/voters.h"
 #include "quorate/events.h"
@@ -85,7 +84,6 @@ struct Entry {
     /// Returns the leader's token if this is a no-op that has one, and otherwise 0.
     std::uint32_t token() const { return kind == EntryKind::noop ? token_in_noop(data) : 0; }
 };
-using Entries = base::SharedSequence<Entry>;
 
 /// State that stands for all entries up to and including `index` (chapter 5). The first one, at
 /// index 0 and term 0, is the founding's.

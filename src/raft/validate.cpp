@@ -28,7 +28,7 @@ bool position_is_sound(Index index, Term term) {
     return index <= max_index && term <= max_term && (index > 0 || term == 0);
 }
 
-bool entry_is_sound(const Entry& entry) {
+bool entry_is_sound(const Run& entry) {
     switch (entry.kind) {
         case EntryKind::noop:
         case EntryKind::command:
@@ -59,10 +59,11 @@ struct Judge {
         if (!position_is_sound(append.prev_index, append.prev_term)) return false;
         Index index = append.prev_index;
         Term term = append.prev_term;
-        for (const Entry& entry : append.entries) {
-            if (entry.index != ++index || entry.term < term || entry.term > append.term)
+        for (const Run& entry : append.entries.runs()) {
+            if (entry.index != index + 1 || entry.term < term || entry.term > append.term)
                 return false;
             if (entry.term == 0 || !entry_is_sound(entry)) return false;
+            index = entry.last_index();
             term = entry.term;
         }
         return true;

@@ -101,13 +101,7 @@ void FrameEncoder::build(const Frame& frame) {
         prefix_bytes / consensus::word_bytes));
     auto root = message_->initRoot<capn::Frame>();
     root.setGroup(as_text(frame.header.group));
-    write_id(root.getIncarnation(), frame.header.incarnation);
-    write_id(root.getSender(), frame.header.sender);
-    write_id(root.getReceiver(), frame.header.receiver);
-    root.setRun(frame.header.run);
-    root.setToken(frame.header.token);
-    root.setReceiverRun(frame.header.receiver_run);
-    root.setReadsPacked(frame.header.reads_packed);
+    write_flat_fields(root, frame.header);
     write_body(root.getBody(), frame.body);
 }
 

@@ -11,13 +11,26 @@
 
 namespace quorate::wire {
 
+/// The sections of a flat frame (flat_frames.h).
+struct FlatParts {
+    /// `frame` is aligned, and begins with a flat prefix.
+    explicit FlatParts(std::string_view frame);
+
+    capn::Frame::Reader root;
+    kj::ArrayPtr<const capnp::word> body;
+    std::string_view group;
+    std::string_view runs;
+};
+
 class FrameReader {
 public:
     /// `owner` keeps the bytes alive that payloads refer to.
-    FrameReader(std::shared_ptr<const void> owner, const DecodeLimits& limits)
-        : owner_(std::move(owner)), limits_(limits) {}
+    FrameReader(const std::shared_ptr<const void>& owner, const DecodeLimits& limits)
+        : owner_(owner), limits_(limits) {}
 
     void read_body(capn::Frame::Body::Reader source, Body& body) const;
+    /// Reads the body of a flat frame (flat_frames.cpp).
+    void read_flat_body(const FlatParts& parts, Body& body) const;
 
 private:
     Proposal proposal(capn::Proposal::Reader source) const;
@@ -29,9 +42,11 @@ private:
     static std::optional<Tick> tick(capn::Tick::Reader source);
     raft::ElectionRequest vote_request(capn::VoteRequest::Reader source) const;
     raft::ElectionReply vote_reply(capn::VoteReply::Reader source) const;
-    raft::Append append(capn::Append::Reader source) const;
+    /// These two read only the fields that need no pointer.
+    static raft::Append append(capn::Append::Reader source);
+    static void read_append_reply(capn::AppendReply::Reader source, RaftFrame& frame);
+    void read_entries(capn::Append::Reader source, raft::Append& append) const;
     raft::Entry entry(capn::Entry::Reader source, raft::Index index) const;
-    raft::AppendReply append_reply(capn::AppendReply::Reader source) const;
     raft::InstallSnapshot install_snapshot(capn::InstallSnapshot::Reader source) const;
     raft::SnapshotReply snapshot_reply(capn::SnapshotReply::Reader source) const;
     raft::Configuration configuration(capn::Configuration::Reader source) const;
@@ -49,7 +64,7 @@ private:
         return read;
     }
 
-    std::shared_ptr<const void> owner_;
+    const std::shared_ptr<const void>& owner_;
     const DecodeLimits& limits_;
 };
 

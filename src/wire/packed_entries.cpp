@@ -75,9 +75,10 @@ void store_ballot(const PackedBallot& ballot, char* at) {
 bool is_worth_packing(const raft::Append& append) {
     std::size_t ballots = 0;
     raft::Term term = append.prev_term;
-    for (const raft::Entry& entry : append.entries) {
-        if (ballot_in(entry, term) && ++ballots == 2) return true;
-        term = entry.term;
+    for (const raft::Run& run : append.entries.runs()) {
+        if (run.kind == raft::EntryKind::command && ballot_in(run.at(0), term) && ++ballots == 2)
+            return true;
+        term = run.term;
     }
     return false;
 }
@@ -99,7 +100,7 @@ void write_packed_entries(capn::Append::Builder to, const raft::Append& append) 
     base::RecyclingVector<std::uint32_t> checksums;
     base::RecyclingVector<PollId> polls;
     base::RecyclingVector<MemberId> voters;
-    base::RecyclingVector<const raft::Entry*> others;
+    base::RecyclingVector<raft::Entry> others;
     checksums.reserve(append.entries.size());
     unsigned position = 0;
     raft::Term term = append.prev_term;
@@ -110,7 +111,7 @@ void write_packed_entries(capn::Append::Builder to, const raft::Append& append) 
         const std::optional<PackedBallot> ballot = ballot_in(entry, term);
         term = entry.term;
         if (!ballot || voters.size() == max_packed_voters) {
-            others.push_back(&entry);
+            others.push_back(entry);
             codes.set(position++, other_entry);
             continue;
         }
@@ -130,7 +131,7 @@ void write_packed_entries(capn::Append::Builder to, const raft::Append& append) 
     consensus::write_ids(packed.initVoters(count_of(voters.size())), voters);
     if (others.empty()) return;
     auto entries = packed.initOthers(count_of(others.size()));
-    for (unsigned i = 0; i < others.size(); ++i) codec::write_entry(entries[i], *others[i]);
+    for (unsigned i = 0; i < others.size(); ++i) codec::write_entry(entries[i], others[i]);
 }
 
 bool FrameReader::unpack_entries(capn::Append::Reader source, raft::Append& append) const {

@@ -21,6 +21,9 @@ inline constexpr char prefix_chars[prefix_bytes] = {'Q',
                                                     0};
 inline constexpr std::string_view prefix{prefix_chars, prefix_bytes};
 
+/// The part of the prefix that a flat frame (flat_frames.h) shares. Its last two bytes differ.
+inline constexpr std::size_t common_prefix_bytes = 6;
+
 /// The protocol version that a frame says it is of; nothing if it is no frame of this protocol.
 inline std::optional<std::uint16_t> version_of(std::string_view bytes) {
     constexpr std::size_t magic_bytes = 4;

@@ -100,7 +100,7 @@ raft::Entry FrameReader::entry(capn::Entry::Reader source, raft::Index index) co
     return read;
 }
 
-raft::Append FrameReader::append(capn::Append::Reader source) const {
+raft::Append FrameReader::append(capn::Append::Reader source) {
     raft::Append read;
     read.term = source.getTerm();
     read.prev_index = source.getPrevIndex();
@@ -117,17 +117,21 @@ raft::Append FrameReader::append(capn::Append::Reader source) const {
     read.backing = {source.getVotersHeard(), source.getMayFail()};
     read.owed = time(source.getOwedNs());
     read.sent = time(source.getSentNs());
-    const auto entries = source.getEntries();
-    require(entries.size() <= limits_.entries, "too many entries in an Append");
+    read.held_by_all = source.getHeldByAll();
     require(read.prev_index <= raft::max_index, "log index out of range");
-    read.entries.reserve(entries.size());
-    raft::Index index = read.prev_index;
-    for (const auto each : entries) read.entries.push_back(entry(each, ++index));
     return read;
 }
 
-raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) const {
-    raft::AppendReply read;
+void FrameReader::read_entries(capn::Append::Reader source, raft::Append& append) const {
+    const auto entries = source.getEntries();
+    require(entries.size() <= limits_.entries, "too many entries in an Append");
+    append.entries.reserve(entries.size());
+    raft::Index index = append.prev_index;
+    for (const auto each : entries) append.entries.push_back(entry(each, ++index));
+}
+
+void FrameReader::read_append_reply(capn::AppendReply::Reader source, RaftFrame& frame) {
+    auto& read = frame.message.emplace<raft::AppendReply>();
     read.term = source.getTerm();
     read.accepted = source.getAccepted();
     read.match = source.getMatch();
@@ -148,7 +152,8 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     if (source.getAttentive()) read.attention = raft::Attention::attentive;
     if (source.getLapsed()) read.attention = raft::Attention::lapsed;
     read.sent = time(source.getSentNs());
-    return read;
+    frame.held_for = source.getHeldFor() * RaftFrame::held_for_unit;
+    if (is_sound_time(source.getRawNs())) frame.raw = base::Nanos(source.getRawNs());
 }
 
 raft::InstallSnapshot FrameReader::install_snapshot(capn::InstallSnapshot::Reader source) const {
@@ -193,17 +198,14 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
             break;
         case capn::Frame::Body::APPEND:
             message = append(source.getAppend());
+            read_entries(source.getAppend(), std::get<raft::Append>(message));
             frame.is_packed = unpack_entries(source.getAppend(), std::get<raft::Append>(message));
             if (source.getAppend().hasTick()) frame.tick = tick(source.getAppend().getTick());
             break;
         case capn::Frame::Body::APPEND_REPLY:
-            message = append_reply(source.getAppendReply());
+            read_append_reply(source.getAppendReply(), frame);
             frame.clock = clock_report_in(source.getAppendReply());
             frame.wall = wall_sample_in(source.getAppendReply());
-            frame.held_for = source.getAppendReply().getHeldFor() * RaftFrame::held_for_unit;
-            if (is_sound_time(source.getAppendReply().getRawNs())) {
-                frame.raw = base::Nanos(source.getAppendReply().getRawNs());
-            }
             break;
         case capn::Frame::Body::INSTALL_SNAPSHOT:
             message = install_snapshot(source.getInstallSnapshot());

@@ -90,21 +90,7 @@ struct RaftWriter {
     void operator()(const raft::Append& m) {
         const bool packs = frame.is_packed && is_worth_packing(m);
         auto to = packs ? init_packed_append(body) : body.initAppend();
-        to.setTerm(m.term);
-        to.setPrevIndex(m.prev_index);
-        to.setPrevTerm(m.prev_term);
-        to.setPrevToken(m.prev_token);
-        to.setPrevChecksum(m.prev_checksum);
-        to.setHandOver(static_cast<std::uint8_t>(m.hand_over));
-        to.setDiskStalled(m.disk_stalled);
-        to.setSilentHolder(m.silent_holder);
-        to.setCommit(m.commit);
-        to.setSuccessorRank(m.successor_rank);
-        to.setCommitOnly(m.commit_only);
-        to.setOwedNs(m.owed.count());
-        to.setVotersHeard(m.backing.voters);
-        to.setMayFail(m.backing.may_fail);
-        to.setSentNs(m.sent.count());
+        write_flat_fields(to, m);
         if (frame.tick) write_tick(to.initTick(), *frame.tick);
         if (packs) return write_packed_entries(to, m);
         auto entries = to.initEntries(count_of(m.entries.size()));
@@ -118,31 +104,9 @@ struct RaftWriter {
     }
     void operator()(const raft::AppendReply& m) {
         auto to = body.initAppendReply();
-        to.setTerm(m.term);
-        to.setAccepted(m.accepted);
-        to.setMatch(m.match);
-        to.setHintIndex(m.hint_index);
-        to.setHintTerm(m.hint_term);
-        to.setNeedsSnapshot(m.needs_snapshot);
-        to.setPromise(m.promise);
-        to.setPromisedForNs(m.promised_for.count());
-        to.setPriority(m.priority);
-        to.setDeclines(m.declines);
-        to.setWriteTimeUs(in_microseconds(m.write_time));
-        to.setDiskStalled(m.disk_stalled);
-        to.setStopping(m.stopping);
-        to.setHeldIndex(m.held.index);
-        to.setHeldToken(m.held.token);
-        to.setHeldChecksum(m.held.checksum);
-        to.setAttentive(m.attention == raft::Attention::attentive);
-        to.setLapsed(m.attention == raft::Attention::lapsed);
-        to.setRawNs(frame.raw.count());
+        write_flat_fields(to, m, frame);
         if (frame.wall) write(to.initWall(), *frame.wall);
-        constexpr base::Nanos unit = RaftFrame::held_for_unit;
-        to.setHeldFor(static_cast<std::uint16_t>(std::clamp<std::int64_t>(
-            (frame.held_for + unit - base::Nanos{1}) / unit, 0, UINT16_MAX)));
         if (frame.clock) write(to.initClock(), *frame.clock);
-        to.setSentNs(m.sent.count());
     }
     void operator()(const raft::InstallSnapshot& m) {
         auto to = body.initInstallSnapshot();
@@ -182,6 +146,61 @@ std::size_t raft_words(const RaftFrame& frame) {
 
 void write_raft(capn::Frame::Body::Builder body, const RaftFrame& frame) {
     std::visit(RaftWriter{body, frame}, frame.message);
+}
+
+void write_flat_fields(capn::Frame::Builder to, const Header& header) {
+    write_id(to.getIncarnation(), header.incarnation);
+    write_id(to.getSender(), header.sender);
+    write_id(to.getReceiver(), header.receiver);
+    to.setRun(header.run);
+    to.setToken(header.token);
+    to.setReceiverRun(header.receiver_run);
+    to.setReadsPacked(header.reads_packed);
+}
+
+void write_flat_fields(capn::Append::Builder to, const raft::Append& append) {
+        to.setTerm(append.term);
+        to.setPrevIndex(append.prev_index);
+        to.setPrevTerm(append.prev_term);
+        to.setPrevToken(append.prev_token);
+        to.setPrevChecksum(append.prev_checksum);
+        to.setHandOver(static_cast<std::uint8_t>(append.hand_over));
+        to.setDiskStalled(append.disk_stalled);
+        to.setSilentHolder(append.silent_holder);
+        to.setCommit(append.commit);
+        to.setSuccessorRank(append.successor_rank);
+        to.setCommitOnly(append.commit_only);
+        to.setOwedNs(append.owed.count());
+        to.setVotersHeard(append.backing.voters);
+        to.setMayFail(append.backing.may_fail);
+        to.setSentNs(append.sent.count());
+to.setHeldByAll(append.held_by_all);
+}
+
+void write_flat_fields(capn::AppendReply::Builder to, const raft::AppendReply& reply, const RaftFrame& frame) {
+        to.setTerm(reply.term);
+        to.setAccepted(reply.accepted);
+        to.setMatch(reply.match);
+        to.setHintIndex(reply.hint_index);
+        to.setHintTerm(reply.hint_term);
+        to.setNeedsSnapshot(reply.needs_snapshot);
+        to.setPromise(reply.promise);
+        to.setPromisedForNs(reply.promised_for.count());
+        to.setPriority(reply.priority);
+        to.setDeclines(reply.declines);
+        to.setWriteTimeUs(in_microseconds(reply.write_time));
+        to.setDiskStalled(reply.disk_stalled);
+        to.setStopping(reply.stopping);
+        to.setHeldIndex(reply.held.index);
+        to.setHeldToken(reply.held.token);
+        to.setHeldChecksum(reply.held.checksum);
+        to.setAttentive(reply.attention == raft::Attention::attentive);
+        to.setLapsed(reply.attention == raft::Attention::lapsed);
+        to.setRawNs(frame.raw.count());
+        constexpr base::Nanos unit = RaftFrame::held_for_unit;
+        to.setHeldFor(static_cast<std::uint16_t>(std::clamp<std::int64_t>(
+            (frame.held_for + unit - base::Nanos{1}) / unit, 0, UINT16_MAX)));
+        to.setSentNs(reply.sent.count());
 }
 
 void write_tick(capn::Tick::Builder to, const Tick& tick) {

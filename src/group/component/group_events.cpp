@@ -109,44 +109,57 @@ void Group::Impl::show_life(bool waits) {
     published_.set_silent_since(waits ? base::never : clock_.monotonic());
 }
 
-template <class Deliver>
-bool Group::Impl::deliver_next(bool is_pulled, const Deliver& deliver) {
-    while (!pending_.empty()) {
-        const io::MessageRun* const run = pending_.front_run();
-        if (run != nullptr) {
-            const std::uint64_t outcome_index = run->starts_with_outcome() ? run->index() : 0;
-            if (!replicas_.empty() && replicas_.holds_back(outcome_index)) break;
-            if (deliver_from(*run, deliver)) return true;
-        } else if (!replicas_.empty() && replicas_.holds_back(pending_.front())) {
-            break;
-        } else if (const std::optional<Taken> taken = take_event(is_pulled)) {
-            deliver(taken->event(), [&] { taken->run_callback(); });
-            return true;
-        }
-    }
-    return false;
+/// Returns whether the next event, which must exist, has to wait for a replica.
+bool Group::Impl::holds_back_front() const {
+    if (replicas_.empty()) return false;
+    const io::MessageRun* const run = pending_.front_run();
+    if (run == nullptr) return replicas_.holds_back(pending_.front());
+    return replicas_.holds_back(run->starts_with_outcome() ? run->index() : 0);
 }
 
-/// The event is a copy, because its handler may take further events and so end the run.
 template <class Deliver>
-bool Group::Impl::deliver_from(const io::MessageRun& run, const Deliver& deliver) {
-    if (run.starts_with_outcome()) {
-        const RequestDone done = run.outcome();
-        pending_.pop_from_run();
-        const std::optional<Answered> answered = take_completion(done.request, {});
-        if (!answered) return false;  // await() has reported it
-        deliver(done, [&] {
-            if (answered->completion) answered->completion(done);
-        });
-        return true;
+std::size_t Group::Impl::deliver_events(std::size_t most, bool is_pulled, const Deliver& deliver) {
+    std::size_t delivered = 0;
+    while (delivered < most && !is_defunct() && !pending_.empty() && !holds_back_front()) {
+        if (pending_.front_run() != nullptr) {
+            delivered += deliver_run(most - delivered, deliver);
+        } else if (const std::optional<Taken> taken = take_event(is_pulled)) {
+            deliver(taken->event(), [&] { taken->run_callback(); });
+            ++delivered;
+        }
     }
+    return delivered;
+}
+
+/// The events are copies, because a handler may take further events and so end the run.
+template <class Deliver>
+std::size_t Group::Impl::deliver_run(std::size_t most, const Deliver& deliver) {
     const group::HeldBatch held = pending_.hold_front_run();
+    const io::MessageRun& run = *pending_.front_run();
+    RequestDone done;
     Message message = run.message();
-    pending_.pop_from_run();
-    thread_->mailbox().taken_from_run(message);
-    complete_age(message, clock_);
-    deliver(message, [] {});
-    return true;
+    std::size_t delivered = 0;
+    do {
+        if (run.starts_with_outcome()) {
+            done.request = run.request();
+            done.index = run.index();
+            pending_.pop_from_run();
+            const std::optional<Answered> answered = take_completion(done.request, {});
+            if (!answered) continue;  // await() has reported it
+            deliver(done, [&] {
+                if (answered->completion) answered->completion(done);
+            });
+        } else {
+            run.update(message);
+            pending_.pop_from_run();
+            thread_->mailbox().taken_from_run(message);
+            complete_age(message, clock_);
+            deliver(message, [] {});
+        }
+        ++delivered;
+    } while (delivered < most && !is_defunct() && !pending_.empty() &&
+             pending_.front_run() == &run && !holds_back_front());
+    return delivered;
 }
 
 std::size_t Group::Impl::dispatch(std::size_t& budget) {
@@ -168,15 +181,14 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
     handled += run_replicas(budget, pending_.empty() ? budget : half);
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
+    group::EventHandlers::Runner runner(handlers_);
     const auto run_handlers = [&](const auto& event, const auto& run_callback) {
         ++handled;
         --budget;
         run_callback();
-        if (!crashed_) handlers_.run(event);
+        if (!crashed_) runner.run(event);
     };
-    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !is_defunct(); --left) {
-        if (!deliver_next(false, run_handlers)) break;
-    }
+    deliver_events(std::min(pending_.size(), budget), false, run_handlers);
     if (budget > 0 && replicas_.has_backlog()) handled += run_replicas(budget, budget);
     return handled;
 }
@@ -206,7 +218,7 @@ std::optional<Event> Group::Impl::next_event() {
         run_callback();
         next.emplace(event);  // a copy, so that the worker's strings go back to the worker
     };
-    if (!deliver_next(true, keep)) show_pending();
+    if (deliver_events(1, true, keep) == 0) show_pending();
     return next;
 }
 

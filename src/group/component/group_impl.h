@@ -74,6 +74,28 @@ public:
 private:
     template <class E>
     using Slot = std::shared_ptr<const std::function<void(const E&)>>;
+
+public:
+    /// Runs handlers like run(). For the events of runs, it keeps the copy of the pointer until the
+    /// handler is replaced, because each copy costs two atomic operations.
+    class Runner {
+    public:
+        explicit Runner(const EventHandlers& handlers) : handlers_(handlers) {}
+        void run(const Event& event) { handlers_.run(event); }
+        template <class E>
+        void run(const E& event) {
+            auto& handler = std::get<Slot<E>>(copies_);
+            const auto& current = std::get<Slot<E>>(handlers_.slots_);
+            if (handler != current) handler = current;
+            if (handler && *handler) (*handler)(event);
+        }
+
+    private:
+        const EventHandlers& handlers_;
+        std::tuple<Slot<Message>, Slot<RequestDone>> copies_;
+    };
+
+private:
     template <class Variant>
     struct SlotsOf;
     template <class... E>
@@ -262,13 +284,15 @@ private:
         void run_callback() const;
     };
     void collect(std::size_t enough = group::InprocMailbox::all_events);
-    /// Takes the next event, and calls `deliver(event, run_callback)`. Returns false if there is
-    /// none. `is_pulled` is true if the caller returns the event to the component.
+    /// Takes up to `most` events, and calls `deliver(event, run_callback)` for each. Returns their
+    /// number. `is_pulled` is true if the caller returns the event to the component.
     template <class Deliver>
-    bool deliver_next(bool is_pulled, const Deliver& deliver);
-    /// These two return nothing if the component must not see the event that they have removed.
+    std::size_t deliver_events(std::size_t most, bool is_pulled, const Deliver& deliver);
+    /// The same for the events of the run at the front.
     template <class Deliver>
-    bool deliver_from(const io::MessageRun& run, const Deliver& deliver);
+    std::size_t deliver_run(std::size_t most, const Deliver& deliver);
+    bool holds_back_front() const;
+    /// Returns nothing if the component must not see the event that it has removed.
     std::optional<Taken> take_event(bool is_pulled);
     bool admits(const LeaseChanged& event, bool is_pulled);
     bool fail_outstanding();

@@ -36,8 +36,25 @@ bool FrameSender::send(MemberId to, const std::string& endpoint, wire::Body body
                        std::optional<IncarnationId> of) {
     if (endpoint.empty()) return false;
     const bool ahead = is_sign_of_life(body);
-    io::OutgoingFrame frame = wire::encode_for_sending(frame_to(to, std::move(body), of));
+    io::OutgoingFrame frame = encode(to, std::move(body), of);
     return ahead ? send_ahead(endpoint, std::move(frame)) : send_bytes(endpoint, std::move(frame));
+}
+
+bool FrameSender::reads_flat(MemberId id) const {
+    return peers_.level_of(id) >= wire::level_of_flat_frames;
+}
+
+io::OutgoingFrame FrameSender::encode(MemberId to, wire::Body&& body,
+                                      std::optional<IncarnationId> of) {
+    const auto* raft = std::get_if<wire::RaftFrame>(&body);
+    if (raft != nullptr && !of && wire::can_be_flat(*raft) && reads_flat(to))
+        return flat_.encode(header_to(to), *raft);
+    return wire::encode_for_sending(frame_to(to, std::move(body), of));
+}
+
+std::optional<io::OutgoingFrame> FrameSender::encode_flat(MemberId to, const raft::Append& append) {
+    if (!wire::can_be_flat(append) || !reads_flat(to)) return std::nullopt;
+    return flat_.encode(header_to(to), append);
 }
 
 bool FrameSender::respond(const Origin& origin, MemberId to, const std::string& endpoint,
@@ -75,8 +92,7 @@ bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
     // per byte of log entries. Without this, the estimate would grow forever on an overloaded link,
     // because forget_sent_bulk() resets it only when the send queue drains.
     std::uint64_t& queued = found->second;
-    for (const raft::Entry& entry : append.entries)
-        queued -= std::min<std::uint64_t>(queued, entry.data.size());
+    queued -= std::min<std::uint64_t>(queued, append.entries.data_bytes());
     return queued >= least_overtaken_bytes && has_bulk_for(to);
 }
 
@@ -92,19 +108,23 @@ bool FrameSender::note(bool taken) {
     return taken;
 }
 
+wire::Header FrameSender::header_to(MemberId to) const {
+    return {.group = base::RecyclingString(context_.options.group),
+            .incarnation = group_.incarnation(),
+            .sender = context_.self,
+            .receiver = to,
+            .run = context_.run,
+            .receiver_run = run_of(to),
+            .token = context_.start().token,
+            .reads_packed = true};
+}
+
 wire::Frame FrameSender::frame_to(MemberId to, wire::Body body,
                                   std::optional<IncarnationId> of) const {
-    wire::Frame frame;
-    frame.header.group = context_.options.group;
-    frame.header.incarnation = of ? *of : group_.incarnation();
-    frame.header.sender = context_.self;
-    frame.header.receiver = to;
-    frame.header.run = context_.run;
-    frame.header.token = context_.start().token;
-    frame.header.receiver_run =
-        std::holds_alternative<wire::AppMessages>(body) ? addressed_run_of(to) : run_of(to);
-    frame.header.reads_packed = true;
-    frame.body = std::move(body);
+    wire::Frame frame{header_to(to), std::move(body)};
+    if (of) frame.header.incarnation = *of;
+    if (std::holds_alternative<wire::AppMessages>(frame.body))
+        frame.header.receiver_run = addressed_run_of(to);
     return frame;
 }
 

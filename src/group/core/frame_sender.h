@@ -13,6 +13,7 @@
 #include "group/core/peers.h"
 #include "io/transport.h"
 #include "wire/codec.h"
+#include "wire/flat_frames.h"
 
 namespace quorate::group {
 
@@ -40,6 +41,9 @@ public:
     /// Builds a frame without sending it, so that the caller can encode it once for many receivers.
     wire::Frame frame_to(MemberId to, wire::Body body,
                          std::optional<IncarnationId> of = std::nullopt) const;
+    /// Returns the flat encoding of `append` (wire/flat_frames.h), or nullopt if it has none or if
+    /// `to` may not be able to read it.
+    std::optional<io::OutgoingFrame> encode_flat(MemberId to, const raft::Append& append);
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.
@@ -105,11 +109,15 @@ public:
 
 private:
     bool note(bool taken);
+    wire::Header header_to(MemberId to) const;
+    bool reads_flat(MemberId id) const;
+    io::OutgoingFrame encode(MemberId to, wire::Body&& body, std::optional<IncarnationId> of);
 
     Context& context_;
     const GroupState& group_;
     const Peers& peers_;
     io::Transport& transport_;
+    wire::FlatEncoder flat_;
     std::uint64_t frames_sent_ = 0;
     base::RecyclingMap<MemberId, std::uint64_t> bulk_bytes_;  ///< Estimates of queued bulk data.
 };

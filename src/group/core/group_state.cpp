@@ -11,9 +11,9 @@ void GroupState::scan_unapplied(
     // command, which may have been compacted long ago.
     for (raft::Index index = std::max({first, machine->applied() + 1, log.first_index()});
          index <= std::min(last, log.last_index()); ++index) {
-        const raft::Entry& entry = log.at(index);
-        if (entry.kind != kind) continue;
-        if (const auto command = consensus::decode(entry.data)) visit(index, *command);
+        const auto entry = log.find(index);
+        if (entry.run().kind != kind) continue;
+        if (const auto command = consensus::decode(entry->data)) visit(index, *command);
     }
 }
 

@@ -48,6 +48,9 @@ struct CompactionLimits {
     std::size_t keep_bytes = 16 << 20;
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
+    /// A volatile member drops the entries that all members hold once it has applied this many
+    /// bytes, or a quarter of `after_bytes`. The log's memory is then reused while it is cached.
+    std::size_t trim_after_bytes = 512 << 10;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
     /// How long to defer a state machine's compaction after a submitter disappears. This applies if
     /// its replies were never compared with those of the other replicas, whose snapshots might then

@@ -23,7 +23,7 @@ public:
     void open(RequestId request, Wait wait) { open_.add(request, wait); }
     /// The same for the requests from `first` up to, and excluding, `end`.
     void open(RequestId first, RequestId end, Wait wait) {
-        for (; first != end; ++first) open(first, wait);
+        open_.add(first, wait, static_cast<std::size_t>(end - first));
     }
     /// Forgets open requests whose outcomes EventOutbox::post_run() has posted.
     void forget_completed(RequestId first, RequestId end) { open_.erase(first, end); }

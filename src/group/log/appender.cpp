@@ -5,6 +5,7 @@
 
 #include "base/variants.h"
 #include "group/voting/poll_start.h"
+#include "io/inputs.h"
 #include "registry/transaction.h"
 
 namespace quorate::group {
@@ -110,12 +111,7 @@ void Appender::drop_queues_of_earlier_term() {
     unapplied_.clear();
 }
 
-/// Queues `command` for on_turn(), or returns would_block if the queue is full.
-std::optional<Error> Appender::defer(const consensus::Command& command, Payload& bytes) {
-    if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
-    return defer(bytes);
-}
-
+/// Queues an encoded command for on_turn(), or returns would_block if the queue is full.
 std::optional<Error> Appender::defer(const Payload& bytes) {
     drop_queues_of_earlier_term();
     if (early_bytes_ >= context_.options.member.uncommitted_bytes) {
@@ -141,17 +137,33 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
             return std::nullopt;
         }
     }
-    if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
-    if (const auto level = level_to_adopt(command)) {
-        if (awaits_announcements(*level)) return defer(command, bytes);
-        if (auto refusal = adopt_level(*level)) return refusal;
-    }
-    return take_now(command, bytes);
+    const Result<bool> waits = must_defer(command);
+    if (!waits) return waits.error();
+    if (!*waits) return take_now(command, bytes);
+    if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
+    return defer(bytes);
 }
 
-std::optional<Error> Appender::take_following(const Payload& bytes) {
-    // The queue is empty unless take() has deferred the first message.
-    return early_.empty() ? put_in(raft::EntryKind::application, bytes) : defer(bytes);
+Accepted Appender::take_run(const consensus::Command& first, const base::PayloadList& run) {
+    raise_level();
+    const Result<bool> waits = must_defer(first);
+    if (!waits) return {0, waits.error()};
+    if (!*waits) return put_run_in(first, run);
+    for (std::size_t i = 0; i < run.count(); ++i) {
+        if (auto error = defer(run.at(i))) return {i, std::move(error)};
+    }
+    return {run.count()};
+}
+
+/// Returns whether `command` must wait in `early_`. Otherwise adopts the protocol level that the
+/// command needs, or returns the reason why the group cannot.
+Result<bool> Appender::must_defer(const consensus::Command& command) {
+    if (is_deferring() && !consensus::is_of_the_roster(command)) return true;
+    const auto level = level_to_adopt(command);
+    if (!level) return false;
+    if (awaits_announcements(*level)) return true;
+    if (auto refusal = adopt_level(*level)) return std::move(*refusal);
+    return false;
 }
 
 std::optional<Error> Appender::take_now(consensus::Command& command, Payload& bytes) {
@@ -282,21 +294,26 @@ std::optional<Error> Appender::adopt_level(std::uint16_t level) {
     return put_in(raise, consensus::encode(raise));
 }
 
-std::optional<Error> Appender::put_in(const consensus::Command& command, Payload bytes) {
-    std::optional<Error> error = put_in(kind_of(command), std::move(bytes));
-    if (!error) forecast_.appended(group_.raft->log().last_index(), command);
-    return error;
-}
-
-std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
-    if (group_.raft->handing_on()) {
-        return Error{ErrorCode::no_leader,
-                     "a leadership transfer is in progress: retry after the leader_elected event"};
+/// LogForecast must be able to omit the commands of `run` after `first`.
+Accepted Appender::put_run_in(const consensus::Command& first, const base::PayloadList& run) {
+    Raft& raft = *group_.raft;
+    if (raft.handing_on()) {
+        return {0, Error{ErrorCode::no_leader,
+                         "a leadership transfer is in progress: retry after the leader_elected "
+                         "event"}};
     }
-    const Result<raft::Index> index = group_.raft->propose(context_.time, std::move(bytes), kind);
-    if (!index) return index.error();
-    context_.measurements.proposed(*index, context_.now());
-    return std::nullopt;
+    const raft::Index before = raft.log().last_index();
+    Accepted accepted;
+    // If Raft's limit admits only a part of the run, proposing the rest yields the error.
+    while (accepted.count < run.count()) {
+        const Result<raft::Index> last = raft.propose(
+            context_.time, run.part(accepted.count, run.count() - accepted.count), kind_of(first));
+        if (!last) return {accepted.count, last.error()};
+        if (accepted.count == 0) forecast_.appended(before + 1, first);
+        context_.measurements.proposed(*last, context_.now());
+        accepted.count = static_cast<std::size_t>(*last - before);
+    }
+    return accepted;
 }
 
 /// Removes the commands of an earlier term and the applied ones from `unapplied_`.
@@ -374,33 +391,38 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
         ++context_.drops[DropCause::garbage];
         return 1;
     }
-    consensus::RunTail tail;
     std::size_t count = 1;
-    while (count < proposals.size() && proposals[count].command.size() <= max_command_bytes &&
-           tail.extend(bytes, proposals[count].command))
-        ++count;
-    std::optional<consensus::RunEncoder> stamped;
+    std::size_t run_bytes = bytes.size();
+    for (; count < proposals.size(); ++count) {
+        const std::string_view next = proposals[count].command.view();
+        const std::size_t table = (count + 1) * base::PayloadList::start_bytes;
+        if (run_bytes + next.size() + table > io::max_run_bytes ||
+            !consensus::continues_run(bytes.view(), next, count))
+            break;
+        run_bytes += next.size();
+    }
     if (std::int64_t* const timestamp = consensus::command_timestamp_of(*command)) {
         *timestamp = context_.clock.realtime().count();
         bytes = {};
-        if (const auto* first = std::get_if<consensus::OrderedMessage>(&*command)) {
-            stamped.emplace(*first,
-                            consensus::ordered_size(first->data.size()) + tail.encoded_bytes());
-            bytes = context_.copy_budget.charged(stamped->next(first->data.view()));
-        }
     }
-    std::optional<Error> error =
-        is_open() ? take(*command, bytes) : Error{ErrorCode::no_leader, {}};
-    for (std::size_t i = 0; i < count; ++i) {
-        if (i > 0 && !error) {
-            error = take_following(
-                stamped ? context_.copy_budget.charged(stamped->next(tail.pop_front()))
-                        : proposals[i].command);
-        }
-        if (!error || proposals[i].request == 0) continue;
+    Accepted accepted;
+    if (!is_open()) {
+        accepted.error = Error{ErrorCode::no_leader, {}};
+    } else if (count == 1) {
+        accepted.error = take(*command, bytes);
+    } else {
+        consensus::RunEncoder run(std::get<consensus::OrderedMessage>(*command), count, run_bytes);
+        for (const wire::Proposal& each : proposals.first(count))
+            run.add(consensus::data_of(each.command.view()));
+        context_.copy_budget.charge(run_bytes);
+        accepted = take_run(*command, std::move(run).finish());
+    }
+    for (std::size_t i = accepted.count; accepted.error && i < count; ++i) {
+        const RequestId request = proposals[i].request;
+        if (request == 0) continue;
         sender_.send_to(sender, consensus::level_needed_by(*command) != 0
-                                    ? rejection_of(proposals[i].request, *error)
-                                    : wire::ProposalReply{proposals[i].request, error->code});
+                                    ? rejection_of(request, *accepted.error)
+                                    : wire::ProposalReply{request, accepted.error->code});
     }
     return count;
 }

@@ -32,6 +32,12 @@ namespace quorate::group {
 /// Returns the error for a request that needs the protocol `level`, which the member `name` lacks.
 Error member_lacks_level(const std::string& name, std::uint16_t level);
 
+/// The outcome for a run of commands. `error` applies to all after the first `count`, if any.
+struct Accepted {
+    std::size_t count = 0;
+    std::optional<Error> error = {};
+};
+
 /// Appends commands to the leader's log, whether they come from the leader, its component or a
 /// follower. It timestamps commands, batches the votes of a poll, and rejects commands that exceed
 /// the group's limits.
@@ -47,8 +53,8 @@ public:
     /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
     /// needed and stores the result there.
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
-    /// Like take(), for the next message of a run whose first message take() has just accepted.
-    std::optional<Error> take_following(const Payload& bytes);
+    /// Like take(), for the encodings of a run of ordered messages that begins with `first`.
+    Accepted take_run(const consensus::Command& first, const base::PayloadList& run);
     void handle_proposals(const wire::Header& from, const wire::Proposals& frame);
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice, so callers retry it until it takes effect. Does nothing while a
@@ -67,14 +73,15 @@ public:
 
 private:
     std::size_t handle_run(MemberId sender, std::span<const wire::Proposal> proposals);
-    std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
-    /// Only for a command that LogForecast may omit.
-    std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
+    std::optional<Error> put_in(const consensus::Command& command, Payload bytes) {
+        return put_run_in(command, std::move(bytes)).error;
+    }
+    Accepted put_run_in(const consensus::Command& first, const base::PayloadList& run);
+    Result<bool> must_defer(const consensus::Command& command);
     bool is_deferring() const;
     std::optional<Error> defer(const Payload& bytes);
     void drop_queues_of_earlier_term();
     void prune_unapplied();
-    std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     bool awaits_level() const;
     void raise_level();

@@ -27,6 +27,14 @@ Payload finish_staged(const consensus::OrderedMessage& message, StagedCopy& stag
     return staged.padded();
 }
 
+base::PayloadList encode_run(const consensus::OrderedMessage& first, const io::SendOrdered& run) {
+    consensus::RunEncoder encoder(first, 1 + run.following.size(),
+                                  consensus::ordered_size(first.data.size()) + run.following_bytes);
+    encoder.add(first.data.view());
+    for (const Payload& data : run.following) encoder.add(data.view());
+    return std::move(encoder).finish();
+}
+
 }  // namespace
 
 Error original_was_rejected() {
@@ -99,7 +107,7 @@ bool Proposer::awaits_source_start(const io::SendOrdered& message) const {
 }
 
 void Proposer::send_ordered(io::SendOrdered& run, base::Nanos deadline, StagedCopy* staged) {
-    RequestId serial = run.request;
+    const RequestId serial = run.request;
     if (lacks_source_start(run)) {
         const Error gap{ErrorCode::refused,
                         "the command was not submitted, because its new source must start with "
@@ -119,25 +127,20 @@ void Proposer::send_ordered(io::SendOrdered& run, base::Nanos deadline, StagedCo
                                   .stamp = run.for_machine ? 0 : message_stamp(context_)};
     PendingRequest pending{
         .component_request = serial, .deadline = deadline, .as_leader = run.as_leader};
-    std::optional<Error> error = prepare(serial, pending, command);
-    if (error) return context_.failed(serial, run.end(), *error);
+    if (const auto error = prepare(serial, pending, command))
+        return context_.failed(serial, run.end(), *error);
 
     const auto& first = std::get<consensus::OrderedMessage>(command);
-    std::optional<consensus::RunEncoder> encoder;
-    if (staged == nullptr)
-        encoder.emplace(first, consensus::ordered_size(first.data.size()) + run.following_bytes);
-    const auto encode = [&](const Payload& data) {
-        return context_.copy_budget.charged(encoder->next(data.view()));
-    };
-    error = submit(serial, pending, command,
-                   staged != nullptr ? finish_staged(first, *staged) : encode(first.data));
+    const base::PayloadList encoded =
+        staged != nullptr ? finish_staged(first, *staged) : encode_run(first, run);
+    if (staged == nullptr) context_.copy_budget.charge(encoded.bytes().size());
     // Only the limits can reject a message once the first of its run has passed the checks.
-    for (auto data = run.following.begin(); !error && data != run.following.end(); ++data) {
-        pending.component_request = ++serial;
-        if (is_full()) error = too_many_pending();
-        if (!error) error = submit_following(serial, pending, encode(*data));
+    const Accepted accepted = submit_run(serial, command, encoded);
+    if (accepted.count > 0) {
+        pending.command = Payload(encoded.view(0, accepted.count), encoded.bytes().owner());
+        requests_.add(serial, std::move(pending), accepted.count);
     }
-    if (error) return context_.failed(serial, run.end(), *error);
+    if (accepted.error) return context_.failed(serial + accepted.count, run.end(), *accepted.error);
     if (!run.starts_source) return;
     run.start->attempt = serial;
     inside_.source_starts.emplace(serial, std::move(run.start));
@@ -361,16 +364,20 @@ std::optional<Error> Proposer::submit(RequestId serial, PendingRequest pending,
     return std::nullopt;
 }
 
-std::optional<Error> Proposer::submit_following(RequestId serial, PendingRequest pending,
-                                                Payload bytes) {
-    if (!group_.leads()) {
-        inside_.forwarder->add(serial, bytes);
-    } else if (auto error = inside_.appender->take_following(bytes)) {
-        return error;
+/// Appends or forwards as much of `run` as the limits allow. `first` is its prepared first command.
+Accepted Proposer::submit_run(RequestId serial, const consensus::Command& first,
+                              base::PayloadList run) {
+    const std::size_t room = context_.options.member.mailbox_commands - requests_.size();
+    const bool exceeds_room = run.count() > room;
+    if (exceeds_room) run = run.part(0, room);
+    Accepted accepted{run.count()};
+    if (group_.leads()) {
+        accepted = inside_.appender->take_run(first, run);
+    } else {
+        for (std::size_t i = 0; i < run.count(); ++i) inside_.forwarder->add(serial + i, run.at(i));
     }
-    pending.command = std::move(bytes);
-    requests_.add(serial, std::move(pending));
-    return std::nullopt;
+    if (exceeds_room && !accepted.error) accepted.error = too_many_pending();
+    return accepted;
 }
 
 void Proposer::on_turn() {
@@ -475,13 +482,11 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
 }
 
 bool Proposer::awaits_first_attempts(RequestId first, std::size_t count) const {
-    for (RequestId serial = first; serial - first < count; ++serial) {
-        const PendingRequest* const request = requests_.find(serial);
-        if (request == nullptr || request->component_request != serial || request->has_parts ||
-            request->is_open)
-            return false;
-    }
-    return inside_.source_starts.empty();
+    const auto is_first_attempt = [](RequestId serial, const PendingRequest& request) {
+        return request.component_request == serial && !request.has_parts && !request.is_open;
+    };
+    return inside_.source_starts.empty() &&
+           requests_.all_of(first, first + count, is_first_attempt);
 }
 
 void Proposer::forget_completed(RequestId first, std::size_t count) {

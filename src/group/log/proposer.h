@@ -131,7 +131,8 @@ private:
                                  consensus::Command& command);
     std::optional<Error> submit(RequestId serial, PendingRequest pending,
                                 consensus::Command& command, Payload bytes);
-    std::optional<Error> submit_following(RequestId serial, PendingRequest pending, Payload bytes);
+    Accepted submit_run(RequestId serial, const consensus::Command& first,
+                        base::PayloadList run);
     bool is_full() const { return requests_.size() >= context_.options.member.mailbox_commands; }
     Error too_many_pending() const;
     Error refuse_for_level(std::uint16_t level, bool is_retry) const;

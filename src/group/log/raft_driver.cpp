@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <utility>
 
 #include "base/variants.h"
@@ -23,10 +24,10 @@ std::uint16_t level_of(const raft::Output& output) {
     }();
     std::uint16_t highest = 0;
     if (output.snapshot) highest = codec::LoadedImage::in(*output.snapshot).machine().level();
-    for (const raft::Entry& entry : output.entries) {
-        if (entry.kind != raft::EntryKind::command) continue;
+    for (auto entry = output.entries.begin(); entry != output.entries.end(); ++entry) {
+        if (entry.run().kind != raft::EntryKind::command) continue;
         for (const auto& [level, raise] : *raises) {
-            if (entry.data.view() == raise) highest = std::max(highest, level);
+            if (entry->data.view() == raise) highest = std::max(highest, level);
         }
     }
     return highest;
@@ -36,7 +37,7 @@ std::uint16_t level_of(const raft::Output& output) {
 std::size_t log_bytes_in(const raft::Message& message) {
     std::size_t bytes = 0;
     if (const auto* append = std::get_if<raft::Append>(&message)) {
-        for (const raft::Entry& entry : append->entries) bytes += entry.data.size();
+        bytes = append->entries.data_bytes();
     } else if (const auto* install = std::get_if<raft::InstallSnapshot>(&message)) {
         bytes = install->snapshot->state.size();
     }
@@ -80,7 +81,7 @@ void RaftDriver::process_output() {
         // entries. A byte costs 1 if its entry continues a run, and `cost_outside_runs`
         // otherwise. The next entries are not known yet, so assume that they are like the last one.
         const std::size_t slice = was_in_run_
-                                      ? std::min(may_apply_, context_.options.applied_a_turn)
+                                      ? std::min(may_apply_, slice_of_runs * context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
         is_delayed_ = steps_.delays_apply && steps_.delays_apply();
         raft::Output output = group_.raft->take_output(context_.time, std::move(used_output_),
@@ -114,29 +115,21 @@ void RaftDriver::carry_out(raft::Output& output) {
         steps_.take_state(*output.snapshot);
     }
     if (output.committed.empty()) return;
-    std::size_t bytes = 0;
-    for (const raft::Entry& entry : output.committed) {
-        // Prefetch now, so that apply() does not wait for one cache miss after another.
-        __builtin_prefetch(entry.data.view().data());
-        bytes += entry.data.size();
-    }
     applied_at_ = context_.now();
     apply_all(output.committed);
-    free_compacted(output.committed.size(), bytes);
-    compact_log(output.committed.back().index);
+    free_compacted(output.committed.runs().size(), output.committed.data_bytes());
+    compact_log();
 }
 
 void RaftDriver::apply_all(const raft::Entries& entries) {
     const auto& probe = context_.options.probe.applied;
-    for (auto next = entries.begin(); next != entries.end();) {
-        const raft::Entry& first = *next;
-        consensus::RunTail tail;
-        do {
-            if (probe) probe(next->index, *next);
-            ++next;
-        } while (next != entries.end() && next->kind == first.kind && next->term == first.term &&
-                 tail.extend(first.data, next->data));
-        apply(first, tail);
+    for (const raft::Run& run : entries.runs()) {
+        for (std::size_t first = 0; first < run.size();) {
+            const consensus::RunTail tail(run.data, first);
+            const std::size_t end = first + 1 + tail.size();
+            for (std::size_t i = first; probe && i < end; ++i) probe(run.index + i, run.at(i));
+            apply(run.at(std::exchange(first, end)), tail);
+        }
     }
 }
 
@@ -161,6 +154,8 @@ void RaftDriver::apply(const raft::Entry& entry, const consensus::RunTail& tail)
     for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data, tail)) {
         if (!is_covered_by_snapshot(effect)) last_event_index_ = applied_index_;
         if (is_reported_to_component(effect)) note_event(applied_index_);
+        const auto* left = std::get_if<consensus::RosterLeft>(&effect);
+        if (left != nullptr && left->reason != Departure::left) evicted_at_ = applied_index_;
         steps_.take_effect(effect);
     }
     if (group_.machine->level() != level) context_.status_changed();
@@ -177,8 +172,25 @@ void RaftDriver::store_event_index() {
     unstored_event_ = {};
 }
 
-void RaftDriver::compact_log(raft::Index applied) {
-    Raft& raft = *group_.raft;
+/// Returns whether to drop the entries that all members hold, which must be most of those since the
+/// last compaction. A member that is absent or was evicted may still need them.
+bool RaftDriver::may_trim() const {
+    // The new snapshot encodes each member and each client.
+    constexpr std::size_t bytes_per_session = 4096;
+    const CompactionLimits& limits = context_.options.compaction;
+    const std::size_t sessions = group_.roster().size() + group_.machine->clients().size();
+    const std::size_t due =
+        std::min(limits.trim_after_bytes + sessions * bytes_per_session, limits.after_bytes / 4);
+    return applied_bytes_ >= due && !context_.options.spec.durable &&
+           group_.raft->held_by_all() > std::midpoint(compacted_index_, applied_index_) &&
+           evicted_at_ < group_.raft->log().first_index() &&
+           group_.machine->deployed() >= context_.options.spec.size;
+}
+
+void RaftDriver::compact_log() {
+    const Raft& raft = *group_.raft;
+    const raft::Index applied = applied_index_;
+    if (may_trim()) return compact_keeping(applied - std::min(applied, raft.held_by_all()));
     const raft::Log& log = raft.log();
     const CompactionLimits& limits = context_.options.compaction;
     const bool is_long = applied - compacted_index_ >= limits.after_entries;
@@ -206,17 +218,22 @@ void RaftDriver::compact_log(raft::Index applied) {
     std::size_t bytes = 0;
     auto entry = log.find(applied + 1);
     for (raft::Index index = applied; index >= log.first_index(); --index) {
-        bytes += (--entry)->data.size();
+        bytes += (--entry).data_bytes();
         const bool needed = index > needed_after || bytes < kept_for_absent;
         if (keep >= (needed ? limits.keep_entries_needed : limits.keep_entries)) break;
         if (bytes > (needed ? most_needed : limits.keep_bytes)) break;
         ++keep;
     }
+    compact_keeping(keep);
+}
+
+/// Takes a snapshot, and drops all applied entries but the last `keep`.
+void RaftDriver::compact_keeping(std::size_t keep) {
     applied_bytes_ = 0;
-    compacted_index_ = applied;
-    compacted_.push_back(raft.compact(
-        applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep));
-    writes_.compact(log.snapshot());
+    compacted_index_ = applied_index_;
+    const raft::State state(std::make_shared<codec::SnapshotImage>(*group_.machine));
+    compacted_.push_back(group_.raft->compact(applied_index_, state, keep));
+    writes_.compact(group_.raft->log().snapshot());
 }
 
 std::size_t RaftDriver::state_bytes() const {
@@ -240,7 +257,7 @@ void RaftDriver::shorten_catch_up(MemberId member) {
     std::size_t bytes = 0;
     auto entry = log.find(has + 1);
     for (raft::Index index = has; index < applied_index_ && bytes <= worthwhile; ++index, ++entry)
-        bytes += entry->data.size();
+        bytes += entry.data_bytes();
     if (bytes <= worthwhile) return;
     // Keep all entries, which other followers may need. The disk keeps its older snapshot.
     raft.compact(applied_index_,
@@ -252,18 +269,20 @@ void RaftDriver::shorten_catch_up(MemberId member) {
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     if (compacted_.empty()) return;
     raft::Entries& oldest = compacted_.front();
-    // Free at most `most_extra` entries beyond `count`, to keep the call short. If the entries are
-    // small, freeing `bytes` bytes could take a very large number of them.
+    // Free at most `most_extra` runs beyond `count`, to keep the call short. If the runs are small,
+    // freeing `bytes` bytes could take a very large number of them.
     constexpr std::size_t most_extra = 4096;
-    const std::size_t most = std::min(count + most_extra, oldest.size());
-    std::size_t freed = 0;
-    for (auto entry = oldest.end(); freed < most && (freed < count || bytes > 0); ++freed) {
-        const Payload& data = (--entry)->data;
+    const std::size_t most = std::min(count + most_extra, oldest.runs().size());
+    std::size_t kept = oldest.size();
+    auto run = oldest.runs().end();
+    for (std::size_t freed = 0; freed < most && (freed < count || bytes > 0); ++freed) {
+        const Payload& data = (--run)->data.bytes();
         // Prefetch the payload's reference count, which shorten_to() will decrement.
         __builtin_prefetch(data.owner().get());
         bytes -= std::min(bytes, data.size());
+        kept -= run->size();
     }
-    oldest.shorten_to(oldest.size() - freed);
+    oldest.shorten_to(kept);
     if (oldest.empty()) compacted_.erase(compacted_.begin());
 }
 
@@ -294,7 +313,7 @@ void Writes::add(raft::Output& output) {
     }
     if (persists) {
         const raft::Index applied_index =
-            output.committed.empty() ? raft.handed_out() : output.committed.front().index - 1;
+            raft.handed_out() - output.committed.size();
         stored_applied_ = std::max(stored_applied_, applied_index);
         const std::uint16_t level = level_of(output);
         context_.write({.hard_state = output.hard_state,

@@ -150,17 +150,21 @@ public:
 private:
     /// Applying an entry alone is slower than applying it in a run (consensus::RunTail). So a
     /// run's first entry is charged this many times its size against the budget `may_apply_`.
-    static constexpr std::size_t cost_outside_runs = 4;
+    static constexpr std::size_t cost_outside_runs = 16;
+    /// The entries of one output may be this many times applied_a_turn, if they seem to be runs.
+    static constexpr std::size_t slice_of_runs = 4;
 
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry, const consensus::RunTail& tail);
     void apply_all(const raft::Entries& entries);
     void note_event(raft::Index index);
     void store_event_index();
-    void compact_log(raft::Index applied);
+    void compact_log();
+    bool may_trim() const;
+    void compact_keeping(std::size_t keep);
     /// Returns the size of the registry and the user state machines.
     std::size_t state_bytes() const;
-    /// Frees compacted entries until both `count` entries and `bytes` of data have been freed. May
+    /// Frees compacted entries until both `count` runs and `bytes` of data have been freed. May
     /// stop earlier, to keep the call short.
     void free_compacted(std::size_t count, std::size_t bytes);
 
@@ -189,6 +193,7 @@ private:
         Nanos store_at = base::never;
     } unstored_event_;
     raft::Index last_reported_index_ = 0;  ///< The last applied entry that caused an event.
+    raft::Index evicted_at_ = 0;           ///< The last applied entry that evicted a member.
     raft::Term applied_term_ = 0;
     /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
     /// note_reboot() was called. That call sets it to the maximum value, and applying the next

@@ -15,12 +15,15 @@
 #include <utility>
 
 #include "base/time.h"
+#include "consensus/ordered_bytes.h"
 #include "consensus/seen_requests.h"
 #include "quorate/events.h"
 #include "raft/types.h"
 
 namespace quorate::group {
 
+/// Describes one request, or the first attempts of a run of ordered messages. For a run,
+/// `component_request` is that of the first message, and `command` has all their encodings.
 struct PendingRequest {
     /// The request number that the component waits on. For a retry this is a new number, while the
     /// command is proposed under its original number, the *serial*.
@@ -39,6 +42,17 @@ struct PendingRequest {
     /// True once the request's proposal has opened its poll, or its command is provisional. The
     /// request then waits for the decision, even in later terms.
     bool is_open = false;
+
+    /// Removes the first `count` messages from a run, and returns them (base::Numbered).
+    PendingRequest split_off(std::size_t count) {
+        const std::string_view run = command.view();
+        const std::size_t bytes = consensus::encoded_bytes_of(run, count);
+        PendingRequest front = *this;
+        base::set_view(front.command, run.substr(0, bytes));
+        base::set_view(command, run.substr(bytes));
+        component_request += count;
+        return front;
+    }
 };
 
 /// Keeps requests so that the component can retry them: ordered messages and registry changes whose

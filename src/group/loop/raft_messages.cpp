@@ -11,7 +11,7 @@ namespace {
 bool is_awaited_by_commit(const raft::Outgoing& outgoing, raft::Index last_index) {
     const auto* append = std::get_if<raft::Append>(&outgoing.message);
     if (append != nullptr)
-        return !append->entries.empty() && append->entries.back().index == last_index;
+        return !append->entries.empty() && append->prev_index + append->entries.size() == last_index;
     return std::holds_alternative<raft::AppendReply>(outgoing.message);
 }
 
@@ -55,7 +55,7 @@ void GroupLoop::Impl::receive_raft(const wire::Header& from, const wire::RaftFra
     voting_.timekeeper().hear(from.sender, frame);
 }
 
-/// Consecutive Appends with the same entries are encoded only once.
+/// Consecutive Appends with the same entries are encoded only once, unless they are flat.
 void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
@@ -84,6 +84,10 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         const std::string& endpoint = sender_.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
         const std::optional<wire::Tick> tick = voting_.timekeeper().tick_for(outgoing.to, true);
+        if (auto flat = tick ? std::nullopt : sender_.encode_flat(outgoing.to, *append)) {
+            sender_.send_bytes(endpoint, std::move(*flat));
+            continue;
+        }
         const bool is_same = built != nullptr && raft::differ_in_receiver_alone(*built, *append);
         if (!is_same || built_with_tick != tick.has_value()) {
             shared.emplace(sender_.frame_to(

@@ -84,8 +84,9 @@ void DiagnosticsCollector::measure_proposals(const Raft& raft) {
     if (index > log.last_index()) return;
     Proposals& all = context_.measurements.values().proposals;
     for (auto entry = log.find(index); index <= log.last_index(); ++index, ++entry) {
-        if (entry->term != raft.term() || entry->data.size() == 0) continue;
-        all.last = entry->data.size();
+        const std::size_t bytes = entry.data_bytes();
+        if (entry.run().term != raft.term() || bytes == 0) continue;
+        all.last = bytes;
         all.least = all.count++ == 0 ? all.last : std::min(all.least, all.last);
         all.most = std::max(all.most, all.last);
     }
