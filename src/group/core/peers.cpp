@@ -5,13 +5,13 @@
 
 namespace quorate::group {
 
-Peer& Peers::at(MemberId id, Nanos now) {
-    if (Peer* known = look_up(id)) return *known;
+Peer& Peers::add(MemberId id, Nanos now) {
     if (peers_.size() >= most_) {
         const auto worth = [](const auto& each) {
             return std::pair(each.second.kept, each.second.heard_at);
         };
-        peers_.erase(std::ranges::min_element(peers_, {}, worth));
+        const MemberId evicted = std::ranges::min_element(peers_, {}, worth)->first;
+        erase_peers_if([evicted](const Entry& entry) { return entry.first == evicted; });
     }
     Peer& peer = peers_[id];
     peer.heard_at = now;
@@ -63,19 +63,10 @@ bool Peers::is_older(MemberId id) const {
     return run > run_of(id) || (run == run_of(id) && peer->newest_level == 0);
 }
 
-std::uint16_t Peers::level_of(MemberId id) const {
-    const Peer* peer = find(id);
-    return peer != nullptr ? peer->newest_level : 0;
-}
-
 bool Peers::is_present(MemberId id) const {
     const Peer* peer = find(id);
     return peer != nullptr && !peer->is_dead() && peer->raft_heard_at != base::long_ago &&
            !is_older(id);
-}
-
-void Peers::heard_replica(MemberId id, Nanos now) {
-    at(id, now).raft_heard_at = now;
 }
 
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,
@@ -151,14 +142,11 @@ void Peers::set_start(MemberId id, base::Start start) {
     }
 }
 
-Peer* Peers::look_up(MemberId id) {
+const Peer* Peers::search(MemberId id) const {
     const auto found = peers_.find(id);
-    return found == peers_.end() ? nullptr : &found->second;
-}
-
-const Peer* Peers::find(MemberId id) const {
-    const auto found = peers_.find(id);
-    return found == peers_.end() ? nullptr : &found->second;
+    if (found == peers_.end()) return nullptr;
+    last_found_ = &*found;
+    return &found->second;
 }
 
 HelloTarget& Peers::add_target(const std::string& endpoint, Nanos now, bool seed) {

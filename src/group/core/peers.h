@@ -143,8 +143,14 @@ public:
     /// Creates tables that hold at most `most` peers and `most` endpoints.
     /// A new need for a Hello arms Timer::hellos.
     Peers(std::size_t most, TimerTable& timers) : most_(most), timers_(timers) {}
+    Peers(const Peers&) = delete;  // last_found_ points into peers_.
+    Peers& operator=(const Peers&) = delete;
 
-    const Peer* find(MemberId id) const;
+    /// Returns null if `id` is unknown. Repeating the previous lookup costs one comparison.
+    const Peer* find(MemberId id) const {
+        return last_found_ != nullptr && last_found_->first == id ? &last_found_->second
+                                                                  : search(id);
+    }
     const std::map<MemberId, Peer>& all() const { return peers_; }
 
     // ---- information about peers ----
@@ -164,11 +170,14 @@ public:
     /// Returns whether the latest process with this id is an older one.
     bool is_older(MemberId id) const;
     /// Returns Peer::newest_level, or 0 if the peer is unknown.
-    std::uint16_t level_of(MemberId id) const;
+    std::uint16_t level_of(MemberId id) const {
+        const Peer* peer = find(id);
+        return peer != nullptr ? peer->newest_level : 0;
+    }
     /// Returns whether the peer has sent a Raft message, and is neither dead nor older.
     bool is_present(MemberId id) const;
     /// Records that a Raft frame from `id` arrived.
-    void heard_replica(MemberId id, Nanos now);
+    void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now, std::uint32_t size = 0,
                          bool durable = false);
@@ -238,7 +247,7 @@ public:
     template <class Keep>
     void forget_silent(Nanos now, Nanos silence, Keep&& keep) {
         for (auto& [id, peer] : peers_) peer.kept = peer.kept && keep(id);
-        std::erase_if(peers_, [&](const auto& entry) {
+        erase_peers_if([&](const auto& entry) {
             return entry.second.heard_at + silence < now && !entry.second.kept &&
                    !keep(entry.first);
         });
@@ -272,13 +281,32 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
-    Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.
-    Peer* look_up(MemberId id);
+    using Entry = std::pair<const MemberId, Peer>;
+
+    /// Creates the entry if `id` is unknown.
+    Peer& at(MemberId id, Nanos now) {
+        Peer* const known = look_up(id);
+        return known != nullptr ? *known : add(id, now);
+    }
+    Peer& add(MemberId id, Nanos now);
+    Peer* look_up(MemberId id) { return const_cast<Peer*>(find(id)); }
+    const Peer* search(MemberId id) const;
+    template <class Condition>
+    void erase_peers_if(Condition condition) {
+        std::erase_if(peers_, [&](const Entry& entry) {
+            const bool erases = condition(entry);
+            if (erases) last_found_ = nullptr;  // `condition` may have called find().
+            return erases;
+        });
+    }
 
     std::size_t most_;
     TimerTable& timers_;
     std::size_t peer_count_ = 0;
-    std::map<MemberId, Peer> peers_;
+    std::map<MemberId, Peer> peers_;  ///< Only erase_peers_if() may remove an entry.
+    /// Null, or the entry of `peers_` that find() has returned last. The checks of one frame look
+    /// up the same peer about ten times.
+    mutable const Entry* last_found_ = nullptr;
     std::map<MemberId, base::Start> runs_;
     std::map<std::string, HelloTarget> targets_;
     std::map<io::ConnectionId, MemberId> connections_;

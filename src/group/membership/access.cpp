@@ -161,7 +161,7 @@ bool Access::may_change_key(const Peer& peer, const base::PublicKey& key,
 }
 
 void Access::log_key_change(MemberId id, const io::FrameArrived& arrived) {
-    const Peer* peer = arrived.key ? peers_.find(id) : nullptr;
+    const Peer* peer = peers_.find(id);
     if (peer == nullptr || !peer->key || peer->key == arrived.key) return;
     context_.audit.record(sender_.origin_of(arrived),
                           "member " + base::quote_for_log(sender_.name_of(id)) + " uses a new key");

@@ -21,7 +21,7 @@ public:
     /// group uses keys, a frame without a key is rejected.
     bool may_speak_for(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Logs if the accepted frame `arrived` binds `id` to another key. Call it before
-    /// Peers::heard().
+    /// Peers::heard(), and only for a frame with a key.
     void log_key_change(MemberId id, const io::FrameArrived& arrived);
     /// Drops and reports a frame that a read-only key does not allow. Answers a Hello, so that its
     /// sender can report the reason.

@@ -61,8 +61,8 @@ bool MembershipSubsystem::admits_peer(const io::FrameArrived& arrived, const wir
         return false;
     }
     if (!is_of_accepted_start(arrived, frame)) return false;
-    notice_start(header.sender, header.start());
-    failure_detector_.speaks(header.sender);
+    if (header.run > 0) notice_start(header.sender, header.start());
+    if (peers_.is_dead(header.sender)) failure_detector_.speaks(header.sender);
     // A reply can revive its sender, so record it before `gate_` drops the frames of dead peers.
     if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body))
         discovery_.locate(header.sender, *reply);
@@ -70,7 +70,7 @@ bool MembershipSubsystem::admits_peer(const io::FrameArrived& arrived, const wir
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.
     if (!std::holds_alternative<wire::Inspect>(frame.body)) {
-        access_.log_key_change(header.sender, arrived);
+        if (arrived.key) access_.log_key_change(header.sender, arrived);
         const Nanos before = peers_.heard(header.sender, arrived.key, now(), header.run);
         if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame.body)) {

@@ -24,6 +24,18 @@ TEST(Peers, BeyondTheBoundWhoWasHeardLongestAgoIsForgotten) {
     EXPECT_NE(peers.find(id(17)), nullptr);
 }
 
+TEST(Peers, DoesNotFindAPeerThatWasRemovedSinceItsLastLookup) {
+    TimerTable timers;
+    Peers peers(1, timers);
+    peers.heard(id(1), {}, 1s);
+    ASSERT_NE(peers.find(id(1)), nullptr);
+    peers.heard(id(2), {}, 2s);
+    EXPECT_EQ(peers.find(id(1)), nullptr);
+    ASSERT_NE(peers.find(id(2)), nullptr);
+    peers.forget_silent(10s, 1s, [&](MemberId each) { return peers.is_dead(each); });
+    EXPECT_EQ(peers.find(id(2)), nullptr);
+}
+
 TEST(Peers, BeyondTheBoundSeedsAndWhoAnsweredAreKeptLongest) {
     TimerTable timers;
     Peers peers(3, timers);
