@@ -95,22 +95,23 @@ void Leadership::update_raft() const {
 }
 
 Nanos Leadership::lease_until() const {
-    return reason_to_withhold() == nullptr ? group_.raft->lease_until() : base::long_ago;
+    const Nanos until = raft_lease_until();
+    return reason_to_withhold(until) == nullptr ? until : base::long_ago;
 }
 
 bool Leadership::is_offered() const {
-    const char* const reason = reason_to_withhold();
+    const char* const reason = reason_to_withhold(raft_lease_until());
     return reason == nullptr || reason == program_is_inactive;
 }
 
 std::string Leadership::waiting_for() const {
     if (std::string data = data_.obstacle(); !data.empty()) return data;
-    const char* const reason = reason_to_withhold();
+    const char* const reason = reason_to_withhold(raft_lease_until());
     if (reason == nullptr || withheld_since_ > now() - context_.timing().election_max) return {};
     return std::string("for the lease, because ") + reason;
 }
 
-const char* Leadership::reason_to_withhold() const {
+const char* Leadership::reason_to_withhold(Nanos raft_until) const {
     if (!group_.leads()) return "this member is not the leader";
     const Raft& raft = *group_.raft;
     const MemberOptions& member = context_.options.member;
@@ -135,7 +136,7 @@ const char* Leadership::reason_to_withhold() const {
         member.keeps_lease && (context_.life.is_leaving() || raft.handing_on() ||
                                (!postpones && raft.preferred(context_.time)));
     if (lets_expire) return "keeps_lease lets the lease expire before a transfer of leadership";
-    if (raft.lease_until() <= context_.time.elapsed)
+    if (raft_until <= context_.time.elapsed)
         return "a quorum has not confirmed it, or another member's lease may still be running";
     return program_ && !program_->is_active ? program_is_inactive : nullptr;
 }

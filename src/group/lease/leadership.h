@@ -86,7 +86,11 @@ public:
 
 private:
     /// Returns the first condition of the lease that fails, as a clause, or null if all hold.
-    const char* reason_to_withhold() const;
+    /// `raft_until` is raft_lease_until(), which sorts the voters' grants and so is computed once.
+    const char* reason_to_withhold(Nanos raft_until) const;
+    Nanos raft_lease_until() const {
+        return group_.leads() ? group_.raft->lease_until() : base::long_ago;
+    }
     void check_component();
     /// Returns whether this leader yields: it waits for its component, which has not seen the
     /// lease, while another member's component is running.

@@ -153,7 +153,7 @@ void GroupLoop::Impl::settle() {
     if (context_.timers.at(Timer::heartbeat) <= now()) on_heartbeat();
     if (finished()) return;
     notice_changes();
-    for (Subsystem* each : in_running_order_) each->run_if_due();
+    std::apply([](auto&... each) { (each.run_if_due(), ...); }, in_running_order());
     if (context_.life.is_leaving()) {
         // Requests that waited for the first leader, or for a source's start, precede the Leave.
         const bool had_queued = requests_.has_queued();
@@ -244,10 +244,11 @@ void GroupLoop::Impl::arm_timers() {
     timers.set(Timer::raft, log_.output_due_at());
     // A subsystem may have had input after its place in this iteration. The log arms timers
     // instead.
-    const auto has_input = [this](const Subsystem* each) {
-        return each != &log_ && each->is_woken();
+    const auto has_input = [this](const auto&... each) {
+        const Subsystem* const log = &log_;
+        return ((&each != log && each.is_woken()) || ...);
     };
-    if (context_.copy_budget.is_spent() || std::ranges::any_of(in_running_order_, has_input))
+    if (context_.copy_budget.is_spent() || std::apply(has_input, in_running_order()))
         timers.arm(Timer::backlog, now());
     // While replayed messages (MemberOptions::replay_from) wait for mailbox space, wake up often,
     // because the component does not signal when it frees space.

@@ -5,6 +5,8 @@
 // - raft_messages.cpp has the steps of a Raft message, which several subsystems inspect.
 #pragma once
 
+#include <tuple>
+
 #include "group/lease/lease_subsystem.h"
 #include "group/log/log_subsystem.h"
 #include "group/loop/group_loop.h"
@@ -101,8 +103,10 @@ private:
 
     /// The subsystems that run between the two passes over Raft's output, in order. Machines asks
     /// the log for syncs. The lease runs earlier.
-    const std::array<Subsystem*, 7> in_running_order_{
-        &messages_, &membership_, &voting_, &machines_, &log_, &sessions_, &status_};
+    /// The tuple keeps their types, so that the checks for input are inlined.
+    auto in_running_order() {
+        return std::tie(messages_, membership_, voting_, machines_, log_, sessions_, status_);
+    }
 
     /// The facts about Raft and the member that any subsystem may depend on. They stay the same
     /// while a group only commits entries.
