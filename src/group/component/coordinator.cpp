@@ -202,7 +202,7 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events
     if (dispatching_.exchange(true)) return 0;
     struct ClearAtEnd {  // also when a handler throws
         std::atomic<bool>& flag;
-        ~ClearAtEnd() { flag = false; }
+        ~ClearAtEnd() { flag.store(false, std::memory_order_release); }
     } clear_at_end{dispatching_};
 
     std::size_t handled = dispatch_all(max_events);

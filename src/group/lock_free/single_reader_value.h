@@ -75,7 +75,9 @@ public:
     /// Returns the value that now() had at the last mark_notified(). The component compares it with
     /// now() to find the changes that it has yet to report.
     const Value& last_notified() const { return values_[notified_.load()]; }
-    void mark_notified() { notified_.store(now_.load()); }
+    void mark_notified() {
+        if (const unsigned slot = now_.load(); slot != notified_.load()) notified_.store(slot);
+    }
     /// Switches to the latest value and returns it, for a reader that needs no last_notified().
     const Value& latest() {
         if (follow()) mark_notified();

@@ -208,7 +208,9 @@ public:
     /// Something that it watches has changed since the component looked.
     bool has_news() const { return news_.load(); }
     void set_news() { news_.store(true); }
-    void take_news() { news_.store(false); }
+    void take_news() {
+        if (has_news()) news_.store(false);
+    }
     /// The component wants to look again in a moment, whatever happens.
     void look_later() { look_later_.store(true); }
     bool take_look_later() { return look_later_.exchange(false); }
