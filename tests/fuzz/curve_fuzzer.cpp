@@ -114,7 +114,8 @@ void send_frames(Input& input, Listener& listener, CurveWords& liar, std::string
         const std::uint8_t how = input.byte();
         const std::string text(input.bytes().substr(0, 600));
         std::string bytes;
-        cipher ? cipher->seal_frame(text, "", bytes) : liar.key().seal_frame(text, "", bytes);
+        const std::string_view parts[] = {text};
+        cipher ? cipher->seal_frame(parts, "", bytes) : liar.key().seal_frame(parts, "", bytes);
         const std::size_t header = net::zmtp::read_header(bytes)->length;
         switch (how % 8) {
             case 1:  // a replayed frame
@@ -199,7 +200,8 @@ void answer_dialler(Input& input) {
     require(sealed || step != Step::whole, "nothing forged is taken");
     if (step != Step::whole) return;
     std::string bytes;
-    dialler.seal("open breaker 7", bytes);
+    const std::string_view parts[] = {"open ", "breaker 7"};
+    dialler.seal(parts, bytes);
     const std::span<char> frame =
         std::span<char>(bytes).subspan(net::zmtp::read_header(bytes)->length);
     const std::string_view chosen = cipher_in(properties, ciphers);

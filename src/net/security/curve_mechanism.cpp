@@ -179,11 +179,12 @@ std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string
 
 /// Appends the encrypted `frame` and `proof` to `into`, with a ZMTP header. Encrypts in place, so
 /// that the frame is copied only once.
-void ConnectionKey::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
-    const std::size_t text_bytes = 1 + frame.size() + proof.size();  // 1 is for the flags byte
+void ConnectionKey::seal_frame(zmtp::FrameParts frame, std::string_view proof, std::string& into) {
+    const std::size_t text_bytes =
+        1 + zmtp::size_of(frame) + proof.size();  // 1 is for the flags byte
     const std::string number = append_frame_head(text_bytes, into);
     const std::size_t at = into.size() - mac_bytes - 1;
-    into += frame;
+    for (const std::string_view part : frame) into += part;
     into += proof;
     auto* const sealed = reinterpret_cast<unsigned char*>(into.data()) + at;
     crypto_box_easy_afternm(sealed, sealed + mac_bytes, text_bytes,
@@ -320,7 +321,7 @@ bool CurveDialler::take_welcome(std::string_view command, std::string& answer) {
     return true;
 }
 
-void CurveDialler::seal(std::string_view frame, std::string& into) {
+void CurveDialler::seal(zmtp::FrameParts frame, std::string& into) {
     const std::size_t before = into.size();
     const std::string_view proof(own_.own_proof().data(), own_.own_proof().size());
     cipher_ ? cipher_->seal_frame(frame, proof, into) : key_->seal_frame(frame, proof, into);

@@ -43,7 +43,7 @@ public:
     /// Decrypts the output of seal(). Returns nullopt if it is forged or out of order.
     std::optional<std::string> unseal(std::string_view purpose, std::string_view sealed);
 
-    void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
+    void seal_frame(zmtp::FrameParts frame, std::string_view proof, std::string& into);
     std::optional<std::span<char>> unseal_frame(std::span<char> sealed);
     /// Incremental versions of seal_frame() and unseal_frame(), with the same contract as in
     /// FrameCipher.
@@ -93,7 +93,7 @@ public:
     std::string begin() override;
     State take(std::string_view command, std::string& answer) override;
     bool seals() const override { return true; }
-    void seal(std::string_view frame, std::string& into) override;
+    void seal(zmtp::FrameParts frame, std::string& into) override;
     void begin_seal(std::size_t frame_bytes, std::string& into) override;
     void seal_appended(std::string& into) override;
     void end_seal(std::string& into) override;

@@ -11,7 +11,6 @@
 
 #include "base/check.h"
 #include "base/little_endian.h"
-#include "net/transport/zmtp.h"
 
 namespace quorate::net {
 
@@ -35,9 +34,9 @@ std::string_view FrameCipher::choose(std::string_view theirs, Names ours) {
     return found == ours.end() ? std::string_view() : *found;
 }
 
-void FrameCipher::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
-    begin_seal(frame.size() + proof.size(), into);
-    into += frame;
+void FrameCipher::seal_frame(zmtp::FrameParts frame, std::string_view proof, std::string& into) {
+    begin_seal(zmtp::size_of(frame) + proof.size(), into);
+    for (const std::string_view part : frame) into += part;
     into += proof;
     end_seal(into);
 }

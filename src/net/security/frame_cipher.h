@@ -23,6 +23,7 @@
 
 #include "net/security/nonce_salt.h"
 #include "net/security/secret_key.h"
+#include "net/transport/zmtp.h"
 
 struct evp_cipher_ctx_st;
 
@@ -46,7 +47,7 @@ public:
 
     /// Encrypts `frame` followed by `proof`, and appends the result to `into` with its ZMTP header.
     /// `proof` shows that the sender knows the deployment's token (curve.h).
-    void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
+    void seal_frame(zmtp::FrameParts frame, std::string_view proof, std::string& into);
     /// Incremental version of seal_frame(); see zmtp::Mechanism. `text_bytes` includes the proof.
     void begin_seal(std::size_t text_bytes, std::string& into);
     void seal_appended(std::string& into);

@@ -197,7 +197,7 @@ void OutgoingStream::end() {
 void OutgoingStream::seal_short_frames() {
     for (const io::OutgoingFrame& frame : waiting_) {
         if (sealed_.size() >= sealed_at_once || frame.size() > longest_sealed_whole) return;
-        handshake_->mechanism().seal(frame.whole().view(), sealed_);
+        handshake_->mechanism().seal(frame.parts(), sealed_);
         ends_.push_back(sealed_.size());
     }
 }

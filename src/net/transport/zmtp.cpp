@@ -65,6 +65,12 @@ std::size_t write_header(char* into, std::size_t size) {
     return longest_header;
 }
 
+std::size_t size_of(FrameParts frame) {
+    std::size_t size = 0;
+    for (const std::string_view part : frame) size += part.size();
+    return size;
+}
+
 void put_command(std::string& bytes, std::string_view command) {
     char header[longest_header];
     const std::size_t length = write_header(header, command.size());

@@ -48,6 +48,10 @@ void put_property(std::string& properties, std::string_view name, std::string_vi
 /// Returns the value of the property `name`, or nullopt if it is absent.
 std::optional<std::string_view> property(std::string_view properties, std::string_view name);
 
+/// The consecutive parts of a frame's body.
+using FrameParts = std::span<const std::string_view>;
+std::size_t size_of(FrameParts frame);
+
 /// The security mechanism of one connection. It performs the handshake and may then encrypt frames.
 class Mechanism {
 public:
@@ -72,7 +76,7 @@ public:
     /// Returns whether the mechanism encrypts frames.
     virtual bool seals() const { return false; }
     /// Encrypts `frame` and appends it, with its header, to `into`.
-    virtual void seal(std::string_view /*frame*/, std::string& /*into*/) {}
+    virtual void seal(FrameParts /*frame*/, std::string& /*into*/) {}
     /// Incremental version of seal(), for a long frame. The caller calls begin_seal(), appends the
     /// frame's bytes to `into`, and finishes with end_seal(). In between, it may call
     /// seal_appended() to encrypt the bytes appended so far.

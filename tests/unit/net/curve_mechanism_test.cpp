@@ -48,7 +48,7 @@ protected:
     /// Returns the encrypted frame without its length header.
     std::string sealed(std::string_view frame) const {
         std::string bytes;
-        anna_->seal(frame, bytes);
+        anna_->seal({&frame, 1}, bytes);
         return bytes.substr(zmtp::read_header(bytes)->length);
     }
     std::optional<std::string> unsealed(std::string bytes) const {

@@ -53,7 +53,9 @@ protected:
     static std::string sealed(Way& way, std::string_view frame) {
         std::string bytes = "what waited before";
         const std::size_t before = bytes.size();
-        way.sender->seal_frame(frame, "proof", bytes);
+        const std::string_view parts[] = {
+            frame.substr(0, frame.size() / 2), {}, frame.substr(frame.size() / 2)};
+        way.sender->seal_frame(parts, "proof", bytes);
         return bytes.substr(before +
                             zmtp::read_header(std::string_view(bytes).substr(before))->length);
     }
