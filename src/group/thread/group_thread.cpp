@@ -103,6 +103,7 @@ public:
         if (!opened) return opened.error();
         transport_ = std::move(*opened);
         transport_->wake_on(mailbox_.wake().get());
+        if (transport_->wake_once_per_write()) mailbox_.wake().stop_draining();
         // A smaller group has no quorum without this member, so an error serves the operator better
         // than an endless wait.
         options.member.auto_repair &=
@@ -203,7 +204,7 @@ private:
             if (const std::uint64_t ticket = disk_->take_ticket()) loop_->sync_for_backup(ticket);
         }
         if (mailbox_.presses()) write_delay_.end();
-        if (!write_delay_.goes_on(mailbox_.waiting(), read_monotonic())) {
+        if (!write_delay_.goes_on(mailbox_.waiting(), transport_->woke_at())) {
             // Behind a backlog, requests stay in the mailbox: leave_by_ counts from when one is
             // taken.
             mailbox_.take(inputs_, loop_->has_backlog() ? 0 : io::max_inputs_per_turn);
@@ -219,13 +220,13 @@ private:
             std::max(loop_->timing().heartbeat, loop_->timing().election_min / 3));
         const std::size_t decided = mailbox_.flush();
         if (disk_) write_delay_.record_outcomes(decided, read_monotonic(), disk_->sync_took());
-        if (idle) base::let_go_of_idle_blocks(read_monotonic());
+        if (idle) base::let_go_of_idle_blocks(transport_->woke_at());
     }
 
     /// For something to do, until `deadline` at most; and for others, where they would get nothing.
     void wait(base::Nanos deadline) {
         const base::Nanos before = transport_->slept();
-        transport_->wait(std::max(deadline - read_monotonic(), base::Nanos(0)));
+        transport_->wait_until(deadline);
         if (!throttle_) return;
         const base::Nanos now = read_monotonic();
         const auto end = throttle_->end(now, transport_->slept() - before);

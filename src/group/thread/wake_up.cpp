@@ -115,7 +115,8 @@ void WakeFlag::lower() {
     eventfd_t count = 0;
     // The read fails if raise() or get() has set its bit but not yet written to the descriptor. The
     // flag then stays raised, so that a later lower() consumes that write.
-    if ((state & polled) != 0 && eventfd_read(event_.get(), &count) == 0) state_.fetch_and(~raised);
+    if ((state & polled) != 0 && (!drains_ || eventfd_read(event_.get(), &count) == 0))
+        state_.fetch_and(~raised);
     if (set_ != nullptr && this != &set_->proxy_) set_->refresh();
     if (!close_pending_) return;
     const std::lock_guard lock(set_->mutex_);

@@ -76,6 +76,10 @@ public:
     /// raises the flag again. During a concurrent raise(), the flag may stay raised until the next
     /// call.
     void lower();
+    /// Makes lower() leave the descriptor readable, which saves a system call. From then on, the
+    /// lowering thread may wait for the flag only in an edge-triggered epoll set, and must call
+    /// lower() after each such wait.
+    void stop_draining() { drains_ = false; }
     /// Returns a descriptor that is readable while the flag is raised. If release_descriptor() has
     /// closed it, reopens it, and returns -1 if that fails. Once returned, the descriptor stays
     /// open for the flag's lifetime. Any thread may call this function.
@@ -120,6 +124,7 @@ private:
     WakeSet* set_ = nullptr;
     mutable std::atomic<bool> exposed_{false};  ///< get() has returned the descriptor
     std::atomic<bool> close_pending_{false};
+    bool drains_ = true;
 };
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may call only

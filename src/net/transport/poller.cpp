@@ -49,6 +49,12 @@ void Poller::Watch::change(short events) {
     }
 }
 
+bool Poller::Watch::trigger_on_edge() {
+    epoll_event event{static_cast<std::uint16_t>(events_), {this}};
+    event.events |= EPOLLET;
+    return epoll_ctl(poller_.epoll_.get(), EPOLL_CTL_MOD, fd_, &event) == 0;
+}
+
 Poller::Poller() : timer_([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); }) {
     epoll_event event{EPOLLIN | EPOLLET, {nullptr}};
     if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, timer_.get(), &event) != 0) timer_ = {};

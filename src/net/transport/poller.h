@@ -45,6 +45,9 @@ public:
         void set(short events) {
             if (events != events_ && fd_ >= 0) change(events);
         }
+        /// Makes the waits report each write to an eventfd once, so that its owner need not read
+        /// it. Returns false if the kernel refuses. A later set() undoes it.
+        bool trigger_on_edge();
         /// Returns the events that the last wait found, as in pollfd::revents.
         short ready() const { return found_in_ == poller_.waits_ ? found_ : short{0}; }
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/monotonic_clock.h"
 #include "io/spare.h"
 #include "net/addresses/interfaces.h"
 
@@ -100,8 +99,11 @@ base::Nanos TcpTransport::prepare(std::span<const int> others, base::Nanos now) 
 }
 
 bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
-    base::Nanos now = io::read_monotonic();
-    const base::Nanos end = timeout >= base::never - now ? base::never : now + timeout;
+    const base::Nanos now = io::read_monotonic();
+    return wait_from(now, timeout >= base::never - now ? base::never : now + timeout, others);
+}
+
+bool TcpTransport::wait_from(base::Nanos now, base::Nanos end, std::span<const int> others) {
     while (true) {
         const base::Nanos links_due = prepare(others, now);
         const base::Nanos collect_at =

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "io/monotonic_clock.h"
 #include "io/transport.h"
 #include "net/addresses/advertised.h"
 #include "net/addresses/own_endpoint.h"
@@ -142,8 +143,15 @@ public:
     /// looks; base::never: no deadline). False: the timeout passed. May return true with nothing to
     /// read. Each call registers `others` with the kernel again, which wake_on() avoids.
     bool wait(base::Nanos timeout, std::span<const int> others = {});
+    /// Like wait(), but until `deadline` (CLOCK_MONOTONIC).
+    bool wait_until(base::Nanos deadline) { return wait_from(io::read_monotonic(), deadline, {}); }
     /// Makes every wait() end while `descriptor` is readable. It must outlive the transport.
     void wake_on(int descriptor) { caller_watch_.emplace(poller_, descriptor, POLLIN); }
+    /// Makes each write to the eventfd of wake_on() end only one wait(), so that the caller need
+    /// not read it. Returns false if the kernel refuses.
+    bool wake_once_per_write() { return caller_watch_ && caller_watch_->trigger_on_edge(); }
+    /// Returns when the last wait() ended.
+    base::Nanos woke_at() const { return poller_.woke_at(); }
     /// In all wait()s so far. The rest of their time went into what was sent.
     base::Nanos slept() const { return poller_.slept(); }
     /// Replaces TcpOptions::redial_after, for the dials from now on.
@@ -168,6 +176,7 @@ private:
     Result<> start(const TcpOptions& options);
     Result<> open_channels(const TcpOptions& options);
     base::Nanos prepare(std::span<const int> others, base::Nanos now);
+    bool wait_from(base::Nanos now, base::Nanos end, std::span<const int> others);
     void follow_address();
 
     Poller poller_;

@@ -50,6 +50,17 @@ TEST_P(Polling, ReportsAReadyDescriptorUntilItIsRead) {
     EXPECT_EQ(readable.ready(), 0);
 }
 
+TEST_P(Polling, ReportsEachWriteToAnEdgeTriggeredEventfdOnce) {
+    Poller::Watch watch(poller_, silent_.get(), POLLIN);
+    ASSERT_TRUE(watch.trigger_on_edge());
+    for (int i = 0; i < 3; ++i) {
+        EXPECT_EQ(wait(0s), 0u);
+        ASSERT_EQ(eventfd_write(silent_.get(), 1), 0);
+        const base::Nanos now = io::read_monotonic();
+        EXPECT_EQ(poller_.wait(now, now + 20s), 1u);
+    }
+}
+
 TEST_P(Polling, FollowsChangedAndSuspendedEvents) {
     Poller::Watch watch(poller_, silent_.get(), POLLIN);
     for (int i = 0; i < 2; ++i) {
@@ -83,6 +94,7 @@ TEST_P(Polling, CoversADescriptorThatTheEpollSetRejects) {
     const io::Descriptor null(open("/dev/null", O_RDONLY | O_CLOEXEC));
     const Poller::Watch accepted(poller_, readable_.get(), POLLIN);
     std::optional<Poller::Watch> rejected(std::in_place, poller_, null.get(), POLLIN);
+    EXPECT_FALSE(rejected->trigger_on_edge());
     EXPECT_EQ(wait(20s), 2u);
     EXPECT_EQ(rejected->ready(), POLLIN);
     rejected.reset();
