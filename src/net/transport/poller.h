@@ -1,7 +1,8 @@
 // Waits for a transport's descriptors, at a cost that depends only on the number of ready ones.
 //
 // A descriptor is in the Poller's epoll set for as long as a Watch on it exists. The set is
-// level-triggered, so every wait reports a descriptor again until its owner has read it.
+// level-triggered, so every wait reports a descriptor again until its owner has read it,
+// unless the owner has called Watch::trigger_on_edge().
 //
 //   const Poller::Watch watch(poller, socket, POLLIN);
 //   poller.wait(now, deadline);

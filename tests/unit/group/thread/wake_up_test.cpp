@@ -67,6 +67,21 @@ TEST(WakeFlag, DescriptorReportsAnEarlierRaiseAndIsLevelTriggered) {
     EXPECT_TRUE(is_readable_now(fd));
 }
 
+TEST(WakeFlag, WritesOncePerRaiseAndNeverReadsAfterStopDraining) {
+    WakeFlag flag;
+    const int fd = flag.get();
+    flag.stop_draining();
+    for (int i = 0; i < 3; ++i) {
+        flag.raise();
+        flag.raise();
+        flag.lower();
+        EXPECT_FALSE(flag.is_raised());
+    }
+    eventfd_t writes = 0;
+    ASSERT_EQ(eventfd_read(fd, &writes), 0);
+    EXPECT_EQ(writes, 3u);
+}
+
 TEST(WakeSet, DescriptorCoversFlagsAddedBeforeAndAfterItWasRequested) {
     WakeFlag earlier;
     WakeFlag later;
