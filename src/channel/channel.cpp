@@ -201,8 +201,13 @@ void Channel::stop_keeping(Nanos now) {
 }
 
 void Channel::send_segments(Nanos now) {
-    if (last_heartbeat_.position > queue_.begin() && is_held_up(now) && !is_blocked())
-        repeat_heartbeat(now);
+    const auto repeat_if_held_up = [&] {
+        if (last_heartbeat_.position > queue_.begin() && is_held_up(now) && !is_blocked())
+            repeat_heartbeat(now);
+    };
+    // New frames count as held up until the loops below have sent them. On a clean link, that is no
+    // reason for a duplicate. On any other link, an earlier frame may well be lost.
+    if (mode(now) != Mode::clean) repeat_if_held_up();
     while (!lost_.empty() && may_send_data(now)) {
         Segment segment = std::move(lost_.front());
         lost_.pop_front();
@@ -222,6 +227,7 @@ void Channel::send_segments(Nanos now) {
             std::min(static_cast<std::size_t>(routed_ - next_), size_.data_bytes(now));
         send_segment({std::exchange(next_, next_ + size), size}, now);
     }
+    repeat_if_held_up();
 }
 
 void Channel::send_segment(Segment segment, Nanos now) {
