@@ -1,4 +1,4 @@
-// Implements Children as an immutable weight-balanced search tree. See "Balancing weight-balanced
+// Implements Children as a persistent weight-balanced search tree. See "Balancing weight-balanced
 // trees" (Hirai, Yamamoto, 2011), whose parameters delta = 3 and gamma = 2 are used here.
 #include "base/check.h"
 #include "registry/image.h"
@@ -73,14 +73,6 @@ Branch with(const Branch& branch, const Shared<Text>& name, const Shared<Node>& 
     if (order == 0) return Branch::make(branch->before, branch->name, node, branch->after);
     if (order < 0) return balance(with(branch->before, name, node), *branch, branch->after);
     return balance(branch->before, *branch, with(branch->after, name, node));
-}
-
-Branch replaced(const Branch& branch, std::string_view name, const Shared<Node>& node) {
-    QUORATE_CHECK(branch, "the child to replace must exist");
-    const int order = name.compare(view(branch->name));
-    if (order < 0) return join(replaced(branch->before, name, node), *branch, branch->after);
-    if (order > 0) return join(branch->before, *branch, replaced(branch->after, name, node));
-    return Branch::make(branch->before, branch->name, node, branch->after);
 }
 
 const ChildEntry& outermost(const Branch& branch, Branch ChildEntry::*side) {
@@ -170,12 +162,19 @@ Children Children::with_last(std::span<const Child> last) const {
     return Children(link(first_, last.front(), built_of(last.subspan(1))));
 }
 
-Children Children::replaced(std::string_view name, const Shared<Node>& node) const {
-    return Children(registry::replaced(first_, name, node));
-}
-
 Children Children::without(std::string_view name) const {
     return Children(registry::without(first_, name));
+}
+
+Node& Children::unshare(std::string_view name, Totals growth) {
+    for (Branch* branch = &first_;;) {
+        QUORATE_CHECK(*branch, "the child to change must exist");
+        ChildEntry& own = branch->unshare();
+        own.totals = sum(own.totals, growth);
+        const int order = name.compare(view(own.name));
+        if (order == 0) return own.node.unshare();
+        branch = order < 0 ? &own.before : &own.after;
+    }
 }
 
 }  // namespace quorate::registry

@@ -1,5 +1,5 @@
-// The immutable nodes of the registry's tree. A change copies the nodes on the path from the root
-// to the changed node, and shares all other nodes with the previous version of the tree.
+// The nodes of the registry's tree. A change copies the shared nodes on the path from the root to
+// the changed node, and shares all other nodes with the previous version of the tree.
 #pragma once
 
 #include <array>
@@ -20,6 +20,8 @@ struct ChildEntry;
 struct Totals {
     std::uint64_t nodes = 0;
     std::uint64_t bytes = 0;  ///< The encoded size (see image.h).
+
+    bool operator==(const Totals&) const = default;
 };
 
 /// A node and its name within its parent.
@@ -28,7 +30,7 @@ struct Child {
     Shared<Node> node;
 };
 
-/// The children of a node: an immutable map from name to node, sorted bytewise by name.
+/// The children of a node: a copy-on-write map from name to node, sorted bytewise by name.
 class Children {
 public:
     /// An upper bound on the height of the search tree that stores the children. A balanced tree of
@@ -52,10 +54,11 @@ public:
     /// Returns a copy with the children in `last` appended, which is cheaper than adding each in
     /// turn. Their names must be sorted and greater than all existing names.
     Children with_last(std::span<const Child> last) const;
-    /// Returns a copy in which `node` replaces the child called `name`, which must exist.
-    Children replaced(std::string_view name, const Shared<Node>& node) const;
     /// Returns a copy without the child called `name`, which must exist.
     Children without(std::string_view name) const;
+    /// Returns the child called `name`, which must exist, for modification (see Shared::unshare()).
+    /// Adds `growth`, modulo 2^64, to all totals that include the child.
+    Node& unshare(std::string_view name, Totals growth);
 
     /// An iterator in name order, for `for (const ChildEntry& child : children)`.
     class Walk;

@@ -4,6 +4,17 @@
 
 namespace quorate::registry {
 
+namespace {
+
+/// Returns true if the transaction can fail after it has changed the tree.
+bool can_fail_halfway(std::span<const Part> parts) {
+    if (parts.size() != 1) return true;
+    const auto* create = std::get_if<Create>(&parts.front());
+    return create != nullptr && create->make_parents;
+}
+
+}  // namespace
+
 Registry::Registry(ImageReader image)
     : changed_at_(image.changed_at()), lifetimes_(image.take_lifetimes()) {
     tree_ = Tree(image.take());
@@ -12,6 +23,10 @@ Registry::Registry(ImageReader image)
 Outcome Registry::apply(const RequestContext& request, std::span<const Part> parts) {
     Outcome outcome;
     outcome.count = parts.size();
+    // A copy for the rollback shares every node, which prevents changes in place.
+    std::optional<Tree> former;
+    if (can_fail_halfway(parts)) former = tree_;
+    outcome.parts.reserve(parts.size());
     Transaction transaction(request, tree_, max_bytes_);
     transaction.record_into(records_);
     const std::size_t recorded = records_ ? records_->size() : 0;
@@ -22,11 +37,11 @@ Outcome Registry::apply(const RequestContext& request, std::span<const Part> par
         if (outcome.error) {
             outcome.failed = outcome.parts.size() - 1;
             outcome.parts.clear();
+            if (former) tree_ = std::move(*former);
             if (records_) records_->resize(recorded);
             return outcome;
         }
     }
-    tree_ = transaction.tree();
     changed_at_ = request.at;
     for (const LifetimeChange& change : transaction.lifetime_changes()) lifetimes_.note(change);
     return outcome;

@@ -1,5 +1,5 @@
-// Reference-counted pointers to immutable objects. All versions of a tree that contain an object
-// share it, and it is freed with the last reference.
+// Reference-counted pointers with copy-on-write. All versions of a tree that contain an object
+// share it, and it is freed with the last reference. An object never changes while it is shared.
 //
 //   Shared<Text> text = make_text("hello");
 //   Shared<Text> same = text;         // a second reference to the same object
@@ -57,6 +57,13 @@ public:
     template <class... Arguments>
     static Shared make(Arguments&&... arguments) {
         return make_in(sizeof(T), std::forward<Arguments>(arguments)...);
+    }
+
+    /// Returns the object for modification, after replacing it with a copy if it has other
+    /// references. The pointer must not be null, and must not itself be stored in a shared object.
+    T& unshare() {
+        if (part_->references > 1) *this = make(*part_);
+        return const_cast<T&>(*part_);
     }
 
     const T* get() const { return part_; }

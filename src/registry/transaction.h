@@ -1,5 +1,5 @@
-// Applies the operations of one transaction to a private copy of the tree. The caller adopts the
-// copy if all operations succeed.
+// Applies the operations of one transaction to a tree. If an operation fails, the caller restores
+// the tree.
 #pragma once
 
 #include <cstddef>
@@ -21,20 +21,20 @@ namespace quorate::registry {
 class Transaction {
 public:
     /// `max_bytes` limits the tree's encoded size (see image.h).
-    Transaction(const RequestContext& request, const Tree& tree,
+    Transaction(const RequestContext& request, Tree& tree,
                 std::uint64_t max_bytes = max_image_bytes)
         : request_(request), max_bytes_(max_bytes), tree_(tree) {}
 
     /// Each overload applies one operation, and returns an error if it fails or nullopt if it
-    /// succeeds. On success, all except Remove store their result in `done`.
+    /// succeeds. On success, all except Remove store their result in `done`. An operation that
+    /// fails leaves the tree unchanged, except for the ancestors that Create::make_parents has
+    /// added.
     std::optional<Error> take(const Check& part, PartDone& done);
     std::optional<Error> take(const Create& part, PartDone& done);
     std::optional<Error> take(const Set& part, PartDone& done);
     std::optional<Error> take(const SetAccess& part, PartDone& done);
     std::optional<Error> take(const Remove& part, PartDone& done);
     std::optional<Error> take(const SetStat& part, PartDone& done);
-
-    const Tree& tree() const { return tree_; }
 
     const std::vector<LifetimeChange>& lifetime_changes() const { return lifetime_changes_; }
 
@@ -58,7 +58,7 @@ private:
 
     const RequestContext& request_;
     const std::uint64_t max_bytes_;
-    Tree tree_;
+    Tree& tree_;
     std::vector<LifetimeChange> lifetime_changes_;
     std::vector<Recorded>* records_ = nullptr;
 };

@@ -1,6 +1,5 @@
 #include "registry/tree.h"
 
-#include "base/check.h"
 #include "registry/image.h"
 
 namespace quorate::registry {
@@ -40,26 +39,15 @@ bool Tree::differs_at(std::string_view path, const Tree& other) const {
     return here != there;
 }
 
-Tree::NodeChain::NodeChain(const Node& root, std::string_view path) {
-    steps_[0] = &root;
-    while (true) {
-        const std::string_view part = take_part(path);
-        if (part.empty()) return;
-        const Node* next = steps_[depth_]->children.find(part);
-        QUORATE_CHECK(next != nullptr, "the node to change must exist");
-        steps_[++depth_] = next;
-        names_[depth_] = part;
-    }
+Node& Tree::unshare(std::string_view path, Totals growth) {
+    Node* node = &root_.unshare();
+    for (auto name = take_part(path); !name.empty(); name = take_part(path))
+        node = &node->children.unshare(name, growth);
+    return *node;
 }
 
-Shared<Node> Tree::NodeChain::with(Node changed) const {
-    Shared<Node> node = Shared<Node>::make(std::move(changed));
-    for (std::size_t depth = depth_; depth > 0; --depth) {
-        Node parent = *steps_[depth - 1];
-        parent.children = parent.children.replaced(names_[depth], node);
-        node = Shared<Node>::make(std::move(parent));
-    }
-    return node;
+Totals Tree::totals_of(const Node& node) {
+    return {1 + node.children.totals().nodes, image_bytes(node)};
 }
 
 }  // namespace quorate::registry

@@ -9,7 +9,6 @@
 // See shared.h for the threading rules.
 #pragma once
 
-#include <array>
 #include <string_view>
 #include <utility>
 
@@ -31,14 +30,17 @@ public:
     /// Returns the node at `path`, or null if it does not exist.
     const Node* find(std::string_view path) const;
 
-    /// Calls `edit` on a copy of the node at `path`, then replaces the node with the copy. The node
-    /// must exist.
+    /// Calls `edit` on the node at `path`, which must exist. The node and its ancestors are first
+    /// copied if another tree shares them, and are otherwise changed in place. `edit` must not use
+    /// this tree.
     template <class Edit>
     void change(std::string_view path, Edit&& edit) {
-        NodeChain way(*root_, path);
-        Node changed = way.node();
-        std::forward<Edit>(edit)(changed);
-        root_ = way.with(std::move(changed));
+        Node& node = unshare(path);
+        const Totals before = totals_of(node);
+        std::forward<Edit>(edit)(node);
+        const Totals after = totals_of(node);
+        if (after != before)
+            unshare(path, {after.nodes - before.nodes, after.bytes - before.bytes});
     }
 
     bool operator==(const Tree& other) const = default;
@@ -48,19 +50,10 @@ public:
     bool differs_at(std::string_view path, const Tree& other) const;
 
 private:
-    /// The chain of nodes from the root down to one node.
-    class NodeChain {
-    public:
-        NodeChain(const Node& root, std::string_view path);
-        const Node& node() const { return *steps_[depth_]; }
-        /// Returns the root of a new tree in which `changed` replaces the last node of the chain.
-        Shared<Node> with(Node changed) const;
-
-    private:
-        std::array<const Node*, max_depth + 1> steps_;
-        std::array<std::string_view, max_depth + 1> names_;
-        std::size_t depth_ = 0;
-    };
+    /// Like Children::unshare(), for the node at `path` and all its ancestors.
+    Node& unshare(std::string_view path, Totals growth = {});
+    /// Returns the totals of the subtree of `node`, without the node's name.
+    static Totals totals_of(const Node& node);
 
     Shared<Node> root_;
 };

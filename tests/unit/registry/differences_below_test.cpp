@@ -40,9 +40,10 @@ Shared<Node> changed(const Node& node, std::uint64_t round, base::Random& random
         written.children = child->children;
         written.created_at = child->created_at;
         written.changed_at = round;
-        copy.children = copy.children.replaced(name, Shared<Node>::make(written));
+        copy.children = copy.children.with(make_text(name), Shared<Node>::make(written));
     } else {
-        copy.children = copy.children.replaced(name, changed(*child, round, random, depth + 1));
+        copy.children =
+            copy.children.with(make_text(name), changed(*child, round, random, depth + 1));
     }
     return Shared<Node>::make(copy);
 }

@@ -54,7 +54,7 @@ TEST(Differences, ListChildrenWithChangedData) {
         before = before.with(make_text(name), Shared<Node>::make(node));
     }
     node.changed_at = 2;
-    const Children after = before.replaced("b", Shared<Node>::make(node));
+    const Children after = before.with(make_text("b"), Shared<Node>::make(node));
     const Differences found = differences(before, after);
     EXPECT_EQ(found.changed, std::vector<std::string_view>{"b"});
     EXPECT_TRUE(found.came.empty() && found.went.empty());
