@@ -57,11 +57,15 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
     if (session == sessions_.end()) return;
     const bool visits = command.visit != 0;
     const SeenRequests::Request request{command.request, command.settled_below, command.again};
-    if (auto repeated = visits ? std::nullopt : record_request(index, command.from, request))
-        return effects.push_back(std::move(*repeated));
+    if (!visits && !seen_requests_.apply_range(command.from, {request.serial, index},
+                                               std::min(request.settled_below, request.serial))) {
+        if (auto repeated = record_request(index, command.from, request))
+            return effects.push_back(std::move(*repeated));
+    }
     registry::Outcome outcome = change_registry(index, command, visits ? 0 : session->second);
     if (outcome.error && !visits) seen_requests_.was_refused(command.from, command.request);
-    effects.push_back(
+    effects.reserve(1);
+    effects.emplace_back(
         RegistryChanged{command.from, command.request, index, std::move(outcome), command.visit});
 }
 

@@ -11,6 +11,19 @@ auto range_after(auto& session, std::uint64_t serial) {
     return std::ranges::upper_bound(session.applied, serial, {}, &SeenRequests::Range::serial);
 }
 
+/// Adds `range`, which begins above all recorded serial numbers. The `refused` bit keeps a rejected
+/// request from being merged.
+void append_range(SeenRequests::OfMember& session, const SeenRequests::Range& range) {
+    if (!session.applied.empty()) {
+        SeenRequests::Range& last = session.applied.back();
+        if (last.serial + last.count == range.serial && last.index + last.count == range.index) {
+            last.count += range.count;
+            return;
+        }
+    }
+    session.applied.push_back(range);
+}
+
 }  // namespace
 
 void SeenRequests::settle(OfMember& session, std::uint64_t below, std::uint64_t serial) {
@@ -28,7 +41,7 @@ bool SeenRequests::apply_range(MemberId member, const Range& range, std::uint64_
     if (found == members_.end()) return false;
     OfMember& session = found->second;
     if (range.serial < session.base || range.serial - session.base < session.span()) return false;
-    session.applied.push_back(range);
+    append_range(session, range);
     session.last_index = range.index + range.count - 1;
     settle(session, settled_below, range.serial + range.count - 1);
     return true;
@@ -43,7 +56,7 @@ std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request&
     if (serial < session.base) return 0;
     settle(session, std::min(settled_below, serial), serial);
     if (serial - session.base >= session.span()) {
-        session.applied.push_back({serial, index});
+        append_range(session, {serial, index});
     } else {
         if (const auto original = find(member, serial)) return original;
         if (!again) return 0;

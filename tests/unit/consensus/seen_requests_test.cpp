@@ -36,6 +36,19 @@ TEST(SeenRequests, DiscardRecordsOfCompletedRequestsButStillRejectTheirDuplicate
     EXPECT_EQ(sessions.apply(member(1), {999, 1}, 2000), 0u) << "settled stays settled";
 }
 
+TEST(SeenRequests, MergeConsecutiveRequestsUnlessOneWasRefused) {
+    SeenRequests sessions;
+    for (std::uint64_t i = 1; i <= 3; ++i) EXPECT_FALSE(sessions.apply(member(1), {i, 1}, 10 + i));
+    EXPECT_EQ(sessions.all().at(member(1)).applied.size(), 1u);
+    sessions.was_refused(member(1), 3);
+    EXPECT_TRUE(sessions.apply_range(member(1), {4, 14}, 1));
+    EXPECT_FALSE(sessions.apply(member(1), {5, 1}, 16));
+    EXPECT_EQ(sessions.find(member(1), 2), 12u);
+    EXPECT_EQ(sessions.find(member(1), 3), 13u | SeenRequests::refused);
+    EXPECT_EQ(sessions.find(member(1), 4), 14u);
+    EXPECT_EQ(sessions.find(member(1), 5), 16u);
+}
+
 TEST(SeenRequests, AreBoundedPerMemberAndInTheNumberOfMembers) {
     SeenRequests sessions;
     EXPECT_FALSE(sessions.apply(member(1), {1, 0}, 1));
