@@ -1,4 +1,7 @@
 // Describes the commands of the log.
+#include <algorithm>
+
+#include "base/check.h"
 #include "base/text.h"
 #include "consensus/commands.h"
 #include "consensus/machine_fields.h"
@@ -235,14 +238,27 @@ void describe(Fields<schema_log::CloseSession> fields, CloseClient& close) {
     reject("unknown kind of command");
 }
 
-}  // namespace
-
 template <Mode mode>
-void describe(Fields<schema_log::Command, mode> fields, Command& command) {
+void describe_version(Fields<schema_log::Command, mode>& fields) {
     constexpr std::uint16_t command_version = 1;
     std::uint16_t version = command_version;
     FIELD(Version, version);
     require(version == command_version, "unsupported version");
+}
+
+}  // namespace
+
+/// Describes a whole command that must be a ChangeRegistry.
+template <Mode mode>
+void describe(Fields<schema_log::Command, mode> fields, ChangeRegistry& change) {
+    describe_version(fields);
+    fields.require(fields.reader.isChangeRegistry(), "expected a change of the registry");
+    RECORD(ChangeRegistry, change);
+}
+
+template <Mode mode>
+void describe(Fields<schema_log::Command, mode> fields, Command& command) {
+    describe_version(fields);
     if (auto* vote = CASE(CastVote, CastVote, command)) return RECORD(CastVote, *vote);
     if (auto* change = CASE(ChangeRegistry, ChangeRegistry, command))
         return RECORD(ChangeRegistry, *change);
@@ -256,6 +272,39 @@ void describe(Fields<schema_log::Command, mode> fields, Command& command) {
     FlatBuilder message(1 + record_words<schema_log::Command>(command));
     write_record(message.initRoot<schema_log::Command>(), command);
     return message.finish();
+}
+
+[[gnu::flatten]] std::size_t max_encoded_size(const ChangeRegistry& change) {
+    return (1 + record_words<schema_log::Command>(change)) * word_bytes;
+}
+
+[[gnu::flatten]] std::size_t encode_into(const ChangeRegistry& change, std::span<char> into) {
+    const std::size_t size = max_encoded_size(change);
+    QUORATE_CHECK(size <= into.size() && is_aligned(into.data()),
+                  "the buffer must be aligned and large enough");
+    std::fill_n(into.data(), size, '\0');
+    capnp::FlatMessageBuilder message(
+        kj::arrayPtr(reinterpret_cast<capnp::word*>(into.data()), size / word_bytes));
+    write_record(message.initRoot<schema_log::Command>(), change);
+    return message.getSegmentsForOutput()[0].size() * word_bytes;
+}
+
+[[gnu::flatten]] bool read_registry_change(std::string_view bytes, ChangeRegistry& change) {
+    if (bytes.size() < 2 * word_bytes || !is_aligned(bytes.data())) return false;
+    // encode() puts the Command right after the root pointer. This test only spares the other kinds
+    // of command a second reader; the description checks the kind again.
+    const auto* const second = reinterpret_cast<const capnp::word*>(bytes.data()) + 1;
+    if (!capnp::readDataStruct<schema_log::Command>(kj::arrayPtr(second, 1)).isChangeRegistry())
+        return false;
+    try {
+        FlatReader message(bytes);
+        read_record(message.root<schema_log::Command>(), nullptr, change);
+        return true;
+    } catch (const Invalid&) {
+        return false;
+    } catch (const kj::Exception&) {
+        return false;
+    }
 }
 
 Result<Command> decode_by_schema(const Payload& bytes) {

@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -286,5 +288,15 @@ Result<Command> decode(const Payload& bytes);
 /// The same by Cap'n Proto alone, also where there is a shorter way (ordered_bytes.h).
 Payload encode_by_schema(const Command& command);
 Result<Command> decode_by_schema(const Payload& bytes);
+
+/// Returns an upper bound on the size of encode(change). It is a multiple of 8.
+std::size_t max_encoded_size(const ChangeRegistry& change);
+/// Writes the bytes of encode(change) to `into`, and returns their number, a multiple of 8. `into`
+/// must be aligned to 8 bytes. Its first max_encoded_size(change) bytes are overwritten.
+std::size_t encode_into(const ChangeRegistry& change, std::span<char> into);
+/// Decodes a ChangeRegistry as decode() would, but reuses the memory of `change`, whose data then
+/// refers to `bytes` without keeping them alive. Returns false, leaving `change` unspecified, for
+/// other commands and for invalid, unaligned or unusually arranged bytes: use decode() for those.
+bool read_registry_change(std::string_view bytes, ChangeRegistry& change);
 
 }  // namespace quorate::consensus

@@ -13,6 +13,8 @@
 // - Only decoding checks the bounds, and it throws Invalid or kj::Exception.
 // - A description may modify its record only if fields.reads(), because the other passes receive a
 //   const record that other threads may share.
+// - Decoding reuses a variant's alternative and a list of the right size. The record must therefore
+//   be new, unless its description assigns every field, as that of a ChangeRegistry does.
 // - Cap'n Proto allocates texts, lists and structs in the order of the description. Reordering them
 //   changes the encoded bytes, although not their meaning.
 // - The description above is compiled once, and tests at each field which pass is running. That
@@ -192,7 +194,7 @@ struct Pass {
         using Wire = decltype(reader[0]);
         if (reads()) {
             consensus::require(reader.size() <= max_size, problem);
-            allocate_list(values, reader.size());
+            if (values.size() != reader.size()) allocate_list(values, reader.size());
         }
         if constexpr (std::is_same_v<Wire, schema_log::Id::Reader>) {
             if (measures()) *words += 1 + values.size() * capnp::sizeInWords<schema_log::Id>();
@@ -233,11 +235,13 @@ struct Fields : Pass<mode> {
 };
 
 /// Returns the alternative `Type` of `variant`, or null if it holds another. Decoding instead
-/// creates that alternative if `is_encoded`, and otherwise returns null.
+/// returns null unless `is_encoded`, and creates that alternative if `variant` holds another.
 template <class Type, Mode mode, class Variant>
 Type* select_case(const Pass<mode>& pass, Variant& variant, bool is_encoded) {
     if (!pass.reads()) return std::get_if<Type>(&variant);
-    return is_encoded ? &variant.template emplace<Type>() : nullptr;
+    if (!is_encoded) return nullptr;
+    auto* const held = std::get_if<Type>(&variant);
+    return held != nullptr ? held : &variant.template emplace<Type>();
 }
 
 // These three run the overload of describe() that argument-dependent lookup finds.

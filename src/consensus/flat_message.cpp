@@ -105,7 +105,7 @@ std::optional<std::size_t> length_in_front(std::string_view bytes) {
 
 Payload align(const Payload& bytes) {
     const std::string_view view = bytes.view();
-    if (reinterpret_cast<std::uintptr_t>(view.data()) % alignof(std::uint64_t) == 0) return bytes;
+    if (is_aligned(view.data())) return bytes;
     auto copy = base::shared_array_for_overwrite<std::uint64_t>(words_for(view.size()));
     std::memcpy(copy.get(), view.data(), view.size());
     return Payload({reinterpret_cast<const char*>(copy.get()), view.size()}, copy);

@@ -56,6 +56,10 @@ private:
 /// Nothing: it wrote none of it.
 std::optional<std::size_t> length_in_front(std::string_view bytes);
 
+/// Returns whether Cap'n Proto can read and write at `address`.
+inline bool is_aligned(const char* address) {
+    return reinterpret_cast<std::uintptr_t>(address) % alignof(std::uint64_t) == 0;
+}
 /// The same bytes at an address that Cap'n Proto can read from: copied only if they lie askew.
 Payload align(const Payload& bytes);
 

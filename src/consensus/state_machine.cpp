@@ -40,6 +40,10 @@ Effects StateMachine::apply(std::uint64_t index, const Payload& command, RunTail
         take(index, message, effects, tail);
         return effects;
     }
+    const bool is_change = read_registry_change(command.view(), last_change_);
+    if (is_change) take(index, last_change_, effects);
+    if (last_change_.parts.size() > 1) last_change_ = {};  // it may occupy megabytes
+    if (is_change) return effects;
     Result<Command> decoded = decode_by_schema(command);
     if (!decoded) {
         effects.push_back(Malformed{decoded.error()});

@@ -514,6 +514,9 @@ private:
     std::set<std::uint64_t> orphaned_locks_;
     Clients clients_;
     UserMachines user_machines_;
+    /// Memory that apply() reuses for decoding. It is not state, and its data dangles between
+    /// calls.
+    ChangeRegistry last_change_;
 };
 
 /// The registry that another incarnation can begin with: without the nodes that go with members or

@@ -293,6 +293,55 @@ TEST(Commands, AreNotReadFromTruncatedBytes) {
     }
 }
 
+/// Returns transactions that each differ from the previous one in some reusable field.
+std::vector<ChangeRegistry> registry_changes() {
+    const std::vector<registry::Access> access{{"digest:ann", 3}};
+    const std::string path(40, 'p');
+    const std::vector<registry::Part> parts{
+        registry::Set{path, Payload("data"), 4, true},
+        registry::Set{"/a"},
+        registry::Create{path, Payload("data"), registry::Lifetime::lock, true, true, 5, access,
+                         true},
+        registry::Create{"/a"},
+        registry::SetAccess{path, access, 6},
+        registry::SetAccess{"/a"},
+        registry::Check{path, 7},
+        registry::Remove{path, 8},
+        registry::SetStat{path, 1, 2, 3, 4, 5}};
+    std::vector<ChangeRegistry> all{{member(1), 2, 3, true, 4, parts, 5, {"digest:ann", "ip:x"}},
+                                    {.from = member(2), .parts = parts, .client = Turn{1, 2, 3}}};
+    for (const registry::Part& part : parts) all.push_back({.from = member(3), .parts = {part}});
+    return all;
+}
+
+TEST(Commands, EncodeARegistryChangeIntoTheCallersMemory) {
+    for (const ChangeRegistry& change : registry_changes()) {
+        std::string buffer(max_encoded_size(change), '?');
+        buffer.resize(encode_into(change, buffer));
+        EXPECT_EQ(buffer, encode(change).view());
+    }
+}
+
+TEST(Commands, DecodeARegistryChangeOverAnotherWithTheSameResult) {
+    ChangeRegistry reused;
+    for (const Command& command : all_kinds()) {
+        EXPECT_EQ(read_registry_change(encode(command).view(), reused),
+                  std::holds_alternative<ChangeRegistry>(command));
+    }
+    base::Random random(7);
+    const auto changes = registry_changes();
+    for (int i = 0; i < 5000; ++i) {
+        const Payload good = encode(changes[random.below(changes.size())]);
+        ASSERT_TRUE(read_registry_change(good.view(), reused));
+        ASSERT_EQ(encode(reused), good);
+        const Payload bad(damaged(random, good.str()));
+        if (!read_registry_change(bad.view(), reused)) continue;
+        const auto decoded = decode(bad);
+        ASSERT_TRUE(decoded);
+        ASSERT_EQ(encode(reused), encode(*decoded));
+    }
+}
+
 TEST(Commands, SurviveGarbage) {
     base::Random random(7);
     const auto kinds = all_kinds();
