@@ -193,15 +193,28 @@ std::optional<Error> Transaction::problem() const {
 
 // ---- Registry ----
 
+namespace {
+
+/// Returns a transaction of one operation, which an initializer list would copy.
+template <class Operation>
+std::vector<registry::Part> single_part(Operation operation) {
+    std::vector<registry::Part> parts;
+    parts.emplace_back(std::move(operation));
+    return parts;
+}
+
+}  // namespace
+
 Request Registry::create(std::string path, std::string data, NodeOptions options, Completion done) {
-    return impl_.ask({creation(std::move(path), std::move(data), options)}, std::move(done));
+    return impl_.ask(single_part(creation(std::move(path), std::move(data), options)),
+                     std::move(done));
 }
 Request Registry::set(std::string path, std::string data, std::int64_t version, Completion done) {
-    return impl_.ask({registry::Set{std::move(path), Payload(std::move(data)), version}},
+    return impl_.ask(single_part(registry::Set{std::move(path), Payload(std::move(data)), version}),
                      std::move(done));
 }
 Request Registry::remove(std::string path, std::int64_t version, Completion done) {
-    return impl_.ask({registry::Remove{std::move(path), version}}, std::move(done));
+    return impl_.ask(single_part(registry::Remove{std::move(path), version}), std::move(done));
 }
 Request Registry::commit(Transaction parts, Completion done) {
     return impl_.ask(std::move(parts.parts_->all), std::move(done));
@@ -239,7 +252,8 @@ View group::RecipeReads::watch_tree(std::string path,
 }
 
 Request Registry::set_access(std::string path, const std::vector<Access>& access, Completion done) {
-    return impl_.ask({registry::SetAccess{std::move(path), list_of(access)}}, std::move(done));
+    return impl_.ask(single_part(registry::SetAccess{std::move(path), list_of(access)}),
+                     std::move(done));
 }
 void Registry::identify(std::vector<std::string> identities) {
     impl_.identify(std::move(identities));
