@@ -97,10 +97,10 @@ std::optional<Repeated> StateMachine::record_request(std::uint64_t index, Member
 /// Stores a run of valid commands that are no duplicates.
 void StateMachine::store_commands(std::uint64_t index, const OrderedMessage& first, RunTail tail,
                                   Effects& effects) {
-    CommandStored* stored = nullptr;  // the effect that a further success joins
     std::string_view data = first.data.view();
-    for (std::uint64_t request = first.request;; ++request, ++index) {
+    for (std::uint64_t request = first.request;;) {
         const AddressedCommand command = *AddressedCommand::read(data);
+        const std::size_t following = tail.size();
         std::optional<Error> error;
         if (command.machine.empty() && level_ >= level_of_machine_versions) {
             close_proposals_for(index, command.command, effects);
@@ -108,19 +108,18 @@ void StateMachine::store_commands(std::uint64_t index, const OrderedMessage& fir
         } else if (command.is_numbered() && level_ < level_of_exactly_once) {
             error = above_level("submit_once()");
         } else {
-            error = user_machines_.add_command(index, level_, first.from, first.sent_ns, command,
-                                               first.provisional);
+            error = user_machines_.add_commands(index, level_, first.from, first.sent_ns, command,
+                                                first.provisional, tail);
         }
         if (error) seen_requests_.was_refused(first.from, request);
-        if (stored != nullptr && !stored->error && !error) {
-            ++stored->count;
-        } else {
-            stored = &std::get<CommandStored>(effects.emplace_back(
-                CommandStored{first.from, request, index,
-                              Payload(command.machine, first.data.owner()), std::move(error)}));
-        }
+        const std::size_t count = 1 + following - tail.size();
+        effects.emplace_back(CommandStored{first.from, request, index,
+                                           Payload(command.machine, first.data.owner()),
+                                           std::move(error), PollId{}, count});
         if (tail.empty()) return;
         data = tail.pop_front();
+        request += count;
+        index += count;
     }
 }
 

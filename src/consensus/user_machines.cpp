@@ -1,6 +1,7 @@
 #include "consensus/user_machines.h"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <map>
 #include <tuple>
@@ -8,6 +9,7 @@
 
 #include "base/text.h"
 #include "consensus/commands.h"
+#include "consensus/ordered_bytes.h"
 #include "support/safe_text.h"
 
 namespace quorate::consensus {
@@ -306,6 +308,20 @@ void record_versions(UserMachine& machine, MemberId sender) {
     raise_versions(machine, versions_for(control, sender));
 }
 
+bool is_storable(const AddressedCommand& command) {
+    return command.command.size() <= UserMachines::max_command_bytes &&
+           (!command.is_numbered() || NumberedCommand::read(command.command));
+}
+
+/// Returns the error for a command that is not is_storable().
+Error unstorable_command(const AddressedCommand& command) {
+    const std::size_t bytes = command.command.size();
+    if (bytes <= UserMachines::max_command_bytes)
+        return {ErrorCode::bad_argument, "invalid source or sequence number in a command"};
+    return {ErrorCode::too_large,
+            "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
+}
+
 /// Returns would_block if the stored commands have reached their limit.
 std::optional<Error> check_command_limit(const UserMachine& machine) {
     if (machine.commands.size() < machine.command_limit()) return std::nullopt;
@@ -372,10 +388,6 @@ CommandFate UserMachine::Control::fate_of(std::uint64_t index) const {
     return index < tracked_from ? CommandFate::forgotten : CommandFate::confirmed;
 }
 
-bool UserMachine::Control::is_provisional(std::uint64_t index) const {
-    return std::ranges::binary_search(provisional, index);
-}
-
 bool UserMachine::Control::is_waived_or_replaced(std::uint64_t index) const {
     return index < snapshot_id || std::ranges::binary_search(waived, index);
 }
@@ -437,11 +449,11 @@ std::uint64_t UserMachine::command_limit() const {
 }
 
 char* UserMachine::append(const CommandRecord& record) {
-    // Blocks grow with the log, and hold a whole number of records of this size.
+    // Blocks grow with the log. The allocator would round their size up to a power of two anyway.
     const std::size_t size = record.size();
     const auto target =
         static_cast<std::size_t>(std::clamp<std::uint64_t>(commands.size() / 2, 4 << 10, 1 << 20));
-    char* const at = commands.append(size, target / size * size);
+    char* const at = commands.append(size, std::bit_ceil(target));
     base::store_le64(at + size - 8, 0);  // the padding
     record.write(at);
     return at + CommandRecord::header_bytes;
@@ -474,9 +486,9 @@ std::optional<Error> UserMachines::check_name(std::string_view name) const {
 
 /// A new machine starts with a checkpoint, which reveals replicas whose initial states differ.
 UserMachine* UserMachines::find_or_create(std::uint64_t index, std::uint16_t level,
-                                          std::string_view name) {
+                                          std::string_view name, bool may_create) {
     if (const UserMachine* found = find(name)) return &machines_[found - machines_.data()];
-    if (check_name(name)) return nullptr;
+    if (!may_create || check_name(name)) return nullptr;
     machines_.push_back({std::make_shared<const UserMachine::Control>(UserMachine::Control{
         .name = Payload(std::string(name)),
         .checkpoint = {index_base_ + index, 0, Phase::collecting},
@@ -486,26 +498,30 @@ UserMachine* UserMachines::find_or_create(std::uint64_t index, std::uint16_t lev
     return &machines_.back();
 }
 
-std::optional<Error> UserMachines::add_command(std::uint64_t index, std::uint16_t level,
-                                               MemberId sender, std::int64_t timestamp_ns,
-                                               const AddressedCommand& command, bool provisional) {
-    const std::size_t bytes = command.command.size();
-    if (bytes > max_command_bytes) {
-        return Error{ErrorCode::too_large,
-                     "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
-    }
-    const bool is_numbered = command.is_numbered();
-    const std::string_view name = command.name();
-    if (is_numbered && !NumberedCommand::read(command.command))
-        return Error{ErrorCode::bad_argument, "invalid source or sequence number in a command"};
-    if (level >= level_of_machine_versions && find(name) == nullptr) return missing(name);
-    UserMachine* const machine = find_or_create(index, level, name);
-    if (machine == nullptr) return check_name(name);
+std::optional<Error> UserMachines::add_commands(std::uint64_t index, std::uint16_t level,
+                                                MemberId sender, std::int64_t timestamp_ns,
+                                                AddressedCommand command, bool provisional,
+                                                RunTail& tail) {
+    if (!is_storable(command)) return unstorable_command(command);
+    const bool has_versions = level >= level_of_machine_versions;
+    UserMachine* const machine = find_or_create(index, level, command.name(), !has_versions);
+    if (machine == nullptr) return missing(command.name());
     if (auto full = check_command_limit(*machine)) return full;
-    command.command.copy(
-        machine->append({index_base_ + index, sender, timestamp_ns, bytes, is_numbered}), bytes);
-    if (level >= level_of_machine_versions) record_versions(*machine, sender);
-    if (provisional) add_provisional(*machine, index_base_ + index);
+    // Storing a command changes neither the limit nor the versions that the sender's next one
+    // needs.
+    if (has_versions) record_versions(*machine, sender);
+    const std::uint64_t limit = machine->command_limit();
+    const bool is_numbered = command.is_numbered();
+    for (RunTail rest = tail;; tail = rest, ++index) {
+        const std::size_t bytes = command.command.size();
+        command.command.copy(
+            machine->append({index_base_ + index, sender, timestamp_ns, bytes, is_numbered}),
+            bytes);
+        if (provisional) add_provisional(*machine, index_base_ + index);
+        if (rest.empty() || machine->commands.size() >= limit) break;
+        command = *AddressedCommand::read(rest.pop_front());
+        if (!is_storable(command)) break;
+    }
     changed_at_ = index;
     return std::nullopt;
 }

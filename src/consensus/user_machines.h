@@ -7,6 +7,7 @@
 // commands with the original, and another thread may read the copy.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -22,6 +23,8 @@
 #include "quorate/result.h"
 
 namespace quorate::consensus {
+
+class RunTail;
 
 /// A point in a machine's commands at which the replicas compare snapshots, and one uploads its
 /// own.
@@ -126,7 +129,9 @@ struct UserMachine {
         std::uint64_t tracked_from = 0;
 
         CommandFate fate_of(std::uint64_t index) const;
-        bool is_provisional(std::uint64_t index) const;
+        bool is_provisional(std::uint64_t index) const {
+            return std::ranges::binary_search(provisional, index);
+        }
         /// Returns whether a snapshot may lack the effect of the command, or has replaced it.
         bool is_waived_or_replaced(std::uint64_t index) const;
         /// Returns whether a full member has announced a replica.
@@ -184,9 +189,12 @@ public:
     /// Stores a command. Below level 5, creates its machine if necessary. Returns an error, and
     /// changes nothing, if the name is invalid, the machine is missing or a limit is reached. The
     /// command becomes provisional if `provisional` is true and a full member runs the machine.
-    std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
-                                     std::int64_t timestamp_ns, const AddressedCommand& command,
-                                     bool provisional = false);
+    ///
+    /// After a success, also stores the commands at the front of `tail`, at the following indexes,
+    /// and removes them from it. The first one that would be rejected stays in `tail`.
+    std::optional<Error> add_commands(std::uint64_t index, std::uint16_t level, MemberId sender,
+                                      std::int64_t timestamp_ns, AddressedCommand command,
+                                      bool provisional, RunTail& tail);
     /// Returns the versions that a command of `proposer` needs if it is proposed now. Returns an
     /// error if the machine is missing, or its commands have reached their limit.
     Result<CommandVersions> check_proposal(std::string_view name, MemberId proposer) const;
@@ -232,7 +240,10 @@ private:
     friend class UserMachinesParser;
     /// Returns the error for a command whose machine does not exist.
     Error missing(std::string_view name) const;
-    UserMachine* find_or_create(std::uint64_t index, std::uint16_t level, std::string_view name);
+    /// Returns null if the machine is missing, and either `may_create` is false or check_name()
+    /// fails.
+    UserMachine* find_or_create(std::uint64_t index, std::uint16_t level, std::string_view name,
+                                bool may_create = true);
 
     base::RecyclingVector<UserMachine> machines_;  ///< in order of creation
     /// The names and log indexes of up to max_machines removals, oldest first. May be null.

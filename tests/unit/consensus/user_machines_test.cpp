@@ -1,6 +1,7 @@
 // The replicated storage of user state machines: commands, checkpoints and snapshots.
 #include <gtest/gtest.h>
 
+#include "consensus/ordered_bytes.h"
 #include "consensus/state_parser.h"
 #include "group_story.h"
 #include "tests/protocol/kept_bytes.h"
@@ -37,6 +38,28 @@ protected:
     std::optional<Error> submit(std::string_view command, std::string_view name = "table") {
         const Effects effects = group.apply(message(command, name));
         return only<CommandStored>(effects)->error;
+    }
+    /// Applies `bodies` as one run. Returns a '+' for each stored command, and a '-' for each
+    /// rejected one.
+    std::string submit_run(const std::vector<std::string>& bodies, std::string_view name) {
+        std::vector<OrderedMessage> messages;
+        std::size_t bytes = 0;
+        for (const std::string& body : bodies)
+            bytes += ordered_size(messages.emplace_back(message(body, name)).data.size());
+        RunEncoder encoder(messages[0], bytes);
+        const Payload first = encoder.next(messages[0].data.view());
+        RunTail tail;
+        for (std::size_t i = 1; i < messages.size(); ++i)
+            EXPECT_TRUE(tail.extend(first, encoder.next(messages[i].data.view())));
+        std::string results;
+        for (const Effect& effect : group.machine.apply(group.index + 1, first, tail)) {
+            const auto& stored = std::get<CommandStored>(effect);
+            EXPECT_EQ(stored.index, group.index + 1 + results.size());
+            EXPECT_EQ(stored.request, messages[0].request + results.size());
+            results.append(stored.count, stored.error ? '-' : '+');
+        }
+        group.index += bodies.size();
+        return results;
     }
     void step(std::uint64_t who, CheckpointStep step) {
         group.apply(ControlMachine{member(who), "table", step, checkpoint().id});
@@ -107,6 +130,26 @@ TEST_F(UserMachineStorage, StoresARepeatedCommandOnce) {
     EXPECT_EQ(only<Repeated>(effects)->index, index);
     EXPECT_EQ(only<Repeated>(effects)->machine.view(), "table");
     EXPECT_EQ(commands(), (std::vector<std::string>{"first", "second"}));
+}
+
+TEST_F(UserMachineStorage, RejectsOnlyTheInvalidCommandsOfARun) {
+    group.apply(RaiseLevel{level_of_exactly_once});
+    const auto numbered = [](std::uint64_t sequence) {
+        return NumberedCommand{"meter", sequence, "x"}.encode();
+    };
+    EXPECT_EQ(
+        submit_run({numbered(1), numbered(2), numbered(0), numbered(3), numbered(0)}, "table#"),
+        "++-+-");
+    EXPECT_EQ(commands(),
+              (std::vector<std::string>{"first", numbered(1), numbered(2), numbered(3)}));
+    EXPECT_EQ(group.machine.user_machines().changed_at(), group.index - 1);
+}
+
+TEST_F(UserMachineStorage, RejectsTheRestOfARunOnceTheCommandsReachTheirLimit) {
+    const std::string large(UserMachines::min_command_limit / 2 - 512, 'x');
+    ASSERT_FALSE(submit(large));
+    ASSERT_FALSE(submit(large));
+    EXPECT_EQ(submit_run(std::vector(4, std::string(512, 'x')), "table"), "++--");
 }
 
 TEST_F(UserMachineStorage, OnlyTheFirstConfirmationOrDropSettlesAProvisionalCommand) {

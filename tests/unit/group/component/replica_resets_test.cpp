@@ -2,6 +2,7 @@
 // reproducing them as soon as the code changes.
 #include <gtest/gtest.h>
 
+#include "consensus/ordered_bytes.h"
 #include "group/log/syncs.h"
 #include "group/machines/machine_replica.h"
 #include "tests/unit/group/among_others.h"
@@ -16,7 +17,9 @@ protected:
     }
     static consensus::UserMachines with_command_at(std::uint64_t index) {
         consensus::UserMachines machines;
-        machines.add_command(index, consensus::level_of_machines, {9, 9}, 0, {"table", "a"});
+        consensus::RunTail none;
+        machines.add_commands(index, consensus::level_of_machines, {9, 9}, 0, {"table", "a"}, false,
+                              none);
         return machines;
     }
     /// Publishes `machines` as the state of a new incarnation, and lets the replica run up to
