@@ -215,13 +215,17 @@ struct OutcomeTag {
     std::string_view failure;  ///< unless empty, the request must not succeed
 };
 inline OutcomeTag tag_of(const RequestDone& done) {
-    const std::string_view data = done.data.view().substr(0, done.data.view().find(failure_mark));
-    const std::size_t mark = data.find(poll_mark);
+    const std::string_view data = done.data.view();
+    std::size_t mark = 0;
+    while (mark < data.size() && data[mark] != poll_mark && data[mark] != failure_mark) ++mark;
     const consensus::AddressedCommand address{data.substr(0, mark), {}};
-    return {
-        address.name(), address.is_numbered(),
-        mark == data.npos ? PollId{} : PollId::from_hex(data.substr(mark + 1)).value_or(PollId{}),
-        done.data.view().substr(std::min(data.size() + 1, done.data.size()))};
+    OutcomeTag tag{address.name(), address.is_numbered(), {}, {}};
+    if (mark == data.size()) return tag;
+    const std::size_t failure = data.find(failure_mark, mark);
+    if (failure != mark)
+        tag.poll = PollId::from_hex(data.substr(0, failure).substr(mark + 1)).value_or(PollId{});
+    if (failure != data.npos) tag.failure = data.substr(failure + 1);
+    return tag;
 }
 inline bool is_tagged(const RequestDone& done) {
     return done.index != 0 && done.data.size() > 0;

@@ -197,10 +197,12 @@ bool Replicas::has_waiver(std::string_view machine, std::uint64_t index) const {
 }
 
 bool Replicas::defers(const RequestDone& done) {
-    if (done.error || !io::is_tagged(done)) return false;
+    const auto has_waived = [](const auto& each) { return !each->status().waived.empty(); };
+    if (done.error || !io::is_tagged(done) || std::ranges::none_of(replicas_, has_waived))
+        return false;
     const io::OutcomeTag tag = io::tag_of(done);
     const MachineReplica* const replica = find(tag.machine);
-    if (replica == nullptr || replica->status().waived.empty()) return false;
+    if (replica == nullptr) return false;
     const io::MachineView& view = backend_.feed.view();
     const std::uint64_t index = view.machines.index_base() + done.index;
     if (io::tagged_member(done) != view.member || has_waiver(tag.machine, index) ||
