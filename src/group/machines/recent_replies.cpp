@@ -10,9 +10,35 @@ using consensus::CommandRecord;
 constexpr std::size_t reply_header_bytes = CommandRecord::header_bytes + 1;
 }  // namespace
 
+RecentReplies::Entry& RecentReplies::Sender::push_back() {
+    if (count == slots.size()) {
+        std::ranges::rotate(slots, slots.begin() + static_cast<std::ptrdiff_t>(first));
+        first = 0;
+        slots.resize(std::max<std::size_t>(2 * count, 8));
+    }
+    return (*this)[count++];
+}
+
 void RecentReplies::Sender::pop_front() {
-    if (entries.front().reply) bytes -= entries.front().reply->text.size();
-    entries.pop_front();
+    std::optional<Reply>& reply = slots[first].reply;
+    if (reply) bytes -= reply->text.size();
+    reply.reset();
+    first = (first + 1) & (slots.size() - 1);
+    --count;
+}
+
+RecentReplies::Entry* RecentReplies::Sender::find(std::uint64_t index) {
+    // The search begins with the oldest entry, because outcomes usually arrive in order.
+    for (std::size_t begin = 0, end = count, at = 0; begin < end; at = (begin + end) / 2) {
+        Entry& entry = (*this)[at];
+        if (entry.index == index) return &entry;
+        if (entry.index < index) {
+            begin = at + 1;
+        } else {
+            end = at;
+        }
+    }
+    return nullptr;
 }
 
 /// A proposal's timestamp may be long before its decision, so its reply ages from the next command.
@@ -20,13 +46,13 @@ void RecentReplies::advance_time(std::int64_t now_ns) {
     now_ns_ = now_ns;
     if (!std::exchange(has_undated_, false)) return;
     for (auto& [id, sender] : senders_) {
-        for (auto entry = sender.entries.rbegin();
-             entry != sender.entries.rend() && std::exchange(entry->is_undated, false); ++entry)
-            entry->timestamp_ns = now_ns;
+        for (std::size_t i = sender.count; i > 0 && std::exchange(sender[i - 1].is_undated, false);
+             --i)
+            sender[i - 1].timestamp_ns = now_ns;
     }
 }
 
-void RecentReplies::add(const CommandRecord& command, Reply reply) {
+void RecentReplies::add(const CommandRecord& command, Reply&& reply) {
     if (!command.is_proposal || command.timestamp_ns > now_ns_) advance_time(command.timestamp_ns);
     const bool own = command.sender == own_;
     if (!own && reply.text.size() > max_bytes) return;
@@ -34,25 +60,25 @@ void RecentReplies::add(const CommandRecord& command, Reply reply) {
     if (command.index <= sender.last_index) return;
     sender.last_index = command.index;
     sender.bytes += reply.text.size();
-    sender.entries.push_back({command.index, now_ns_, std::move(reply), command.is_proposal});
-    has_undated_ |= command.is_proposal;
-    while (sender.entries.size() > (own ? own_limit_ : max_count) ||
-           (!own && sender.bytes > max_bytes)) {
+    while (sender.count > 0 && (own ? sender.count >= own_limit_
+                                    : sender.count >= max_count || sender.bytes > max_bytes))
         sender.pop_front();
-    }
+    Entry& entry = sender.push_back();
+    entry.index = command.index;
+    entry.timestamp_ns = now_ns_;
+    entry.reply.emplace(std::move(reply));
+    entry.is_undated = command.is_proposal;
+    has_undated_ |= command.is_proposal;
 }
 
 std::optional<RecentReplies::Reply> RecentReplies::take(std::uint64_t index) {
     Sender& sender = senders_[own_];
-    auto found = sender.entries.begin();
-    if (found != sender.entries.end() && found->index != index) {
-        found = std::ranges::lower_bound(sender.entries, index, {}, &Entry::index);
+    std::optional<Reply> reply;
+    if (Entry* const entry = sender.find(index); entry != nullptr && entry->reply) {
+        sender.bytes -= entry->reply->text.size();
+        reply.swap(entry->reply);
+        while (sender.count > 0 && !sender[0].reply) sender.pop_front();
     }
-    if (found == sender.entries.end() || found->index != index || !found->reply)
-        return std::nullopt;
-    std::optional<Reply> reply = std::exchange(found->reply, std::nullopt);
-    sender.bytes -= reply->text.size();
-    while (!sender.entries.empty() && !sender.entries.front().reply) sender.pop_front();
     return reply;
 }
 
@@ -66,8 +92,9 @@ std::string RecentReplies::encode(std::string encoded) {
     for (auto& [id, sender] : senders_) {
         // This member has its own replies, so the snapshot need not return them to it.
         if (id == own_) continue;
-        while (!sender.entries.empty() && is_old(sender.entries.front())) sender.pop_front();
-        for (const Entry& entry : sender.entries) {
+        while (sender.count > 0 && is_old(sender[0])) sender.pop_front();
+        for (std::size_t i = 0; i < sender.count; ++i) {
+            const Entry& entry = sender[i];
             const Reply& reply = *entry.reply;
             if (encoded.size() + reply_header_bytes + reply.text.size() > max_encoded_bytes) break;
             char header[reply_header_bytes];
@@ -78,7 +105,7 @@ std::string RecentReplies::encode(std::string encoded) {
         }
     }
     std::erase_if(senders_, [this](const auto& entry) {
-        return entry.first != own_ && entry.second.entries.empty();
+        return entry.first != own_ && entry.second.count == 0;
     });
     return encoded;
 }

@@ -10,11 +10,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "consensus/machine_commands.h"
 
@@ -44,7 +44,7 @@ public:
         : own_(own), own_limit_(max_count + own_outstanding) {}
 
     /// Adds the reply to a command, unless that sender's reply to a later command was added before.
-    void add(const consensus::CommandRecord& command, Reply reply);
+    void add(const consensus::CommandRecord& command, Reply&& reply);
     /// Removes and returns the reply to this member's command at `index`. Returns nullopt if that
     /// reply is not kept.
     std::optional<Reply> take(std::uint64_t index);
@@ -63,11 +63,21 @@ private:
         std::optional<Reply> reply;  ///< nullopt once taken
         bool is_undated = false;     ///< true for a proposal's reply until advance_time() has run
     };
+    /// One member's replies, sorted by index. They form a ring, so that a steady stream of commands
+    /// allocates nothing.
     struct Sender {
-        std::deque<Entry> entries;  ///< sorted by index
+        std::vector<Entry> slots;  ///< empty or a power of two; an unused slot has no reply
+        std::size_t first = 0;     ///< the slot of the oldest entry
+        std::size_t count = 0;
         std::size_t bytes = 0;
         std::uint64_t last_index = 0;
+
+        Entry& operator[](std::size_t i) { return slots[(first + i) & (slots.size() - 1)]; }
+        /// Appends an entry without a reply, and returns it.
+        Entry& push_back();
         void pop_front();
+        /// Returns the entry for the command at `index`, or null.
+        Entry* find(std::uint64_t index);
     };
     void advance_time(std::int64_t now_ns);
     bool is_old(const Entry& entry) const;
