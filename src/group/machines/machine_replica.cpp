@@ -22,6 +22,15 @@ constexpr std::size_t max_failure_texts = 64;
 /// While a machine has no stored snapshot, a replica retries abandoned checkpoints until it has
 /// taken this many snapshots.
 constexpr std::uint64_t max_first_snapshots = 3;
+/// How many records ahead apply_next() prefetches. The worker wrote them, so they are rarely
+/// cached.
+constexpr std::size_t prefetched_records = 4;
+
+bool starts_with_whole_record(std::string_view bytes) {
+    if (bytes.size() < CommandRecord::header_bytes) return false;
+    const CommandRecord record = CommandRecord::read(bytes.data());
+    return record.command_bytes <= bytes.size() && record.size() <= bytes.size();
+}
 
 }  // namespace
 
@@ -127,7 +136,8 @@ void MachineReplica::inspect_view() {
         return;
     }
     if (view.member != status_.member) follow_member(view);
-    if (was_removed(view)) {
+    const UserMachine* const found = view.machines.find(name());
+    if (was_removed(found)) {
         report(ErrorCode::lost,
                "the machine has been removed from the group, so this replica has stopped");
         invalidate();
@@ -140,8 +150,8 @@ void MachineReplica::inspect_view() {
         pending_from_ = nothing_pending;
         return;
     }
-    check_support(view);
-    const UserMachine& machine = stored();
+    check_support(found);
+    const UserMachine& machine = found != nullptr ? *found : stored();
     seen_snapshot_ = {machine.control->snapshot_id, machine.commands.begin()};
     seen_checkpoint_ = {machine.control->checkpoint.id, machine.control->checkpoint.offset};
     // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
@@ -168,17 +178,18 @@ void MachineReplica::inspect_view() {
     }
 }
 
-bool MachineReplica::was_removed(const io::MachineView& view) {
+bool MachineReplica::was_removed(const UserMachine* found) {
     if (signals().removed) return true;
-    const UserMachine* const machine = view.machines.find(name());
-    if (machine != nullptr && !created_at_) created_at_ = machine->control->created_at;
-    return created_at_ && (machine == nullptr || machine->control->created_at != *created_at_);
+    if (found != nullptr && !created_at_) created_at_ = found->control->created_at;
+    return created_at_ && (found == nullptr || found->control->created_at != *created_at_);
 }
 
-void MachineReplica::check_support(const io::MachineView& view) {
-    std::optional<Error> refusal = view.machines.check_name(name());
-    if (const std::uint32_t required = stored().control->required_version();
-        status_.version < required) {
+void MachineReplica::check_support(const UserMachine* found) {
+    std::optional<Error> refusal;
+    if (found == nullptr) {
+        refusal = backend_.feed.view().machines.check_name(name());
+    } else if (const std::uint32_t required = found->control->required_version();
+               status_.version < required) {
         refusal = Error{ErrorCode::machine_failed,
                         "the stored commands need version " + std::to_string(required) +
                             ", but this replica has version " + std::to_string(status_.version) +
@@ -374,30 +385,17 @@ void MachineReplica::restore(const UserMachine& stored) {
     }
 }
 
-std::optional<CommandRecord> MachineReplica::next_record(const UserMachine& stored) const {
-    if (cursor_ == stored.commands.end()) return std::nullopt;
-    const std::string_view bytes = stored.commands.from(cursor_);
-    if (bytes.size() < CommandRecord::header_bytes) return std::nullopt;
-    const CommandRecord record = CommandRecord::read(bytes.data());
-    if (record.command_bytes > bytes.size() || record.size() > bytes.size()) return std::nullopt;
-    return record;
-}
-
 void MachineReplica::apply_next(const UserMachine& stored) {
-    const std::optional<CommandRecord> next = next_record(stored);
-    if (!next) return invalidate();  // An inconsistent Raft snapshot has moved the records.
-    const CommandRecord& record = *next;
     const std::string_view bytes = stored.commands.from(cursor_);
-    struct {
-        std::string_view command;
-        CommandInfo info;
-        RecentReplies::Reply reply;
-    } call{
-        bytes.substr(CommandRecord::header_bytes, static_cast<std::size_t>(record.command_bytes)),
-        {record.index, record.sender, record.timestamp_ns},
-        {}};
+    // An inconsistent Raft snapshot may have moved the records.
+    if (!starts_with_whole_record(bytes)) return invalidate();
+    const CommandRecord record = CommandRecord::read(bytes.data());
+    if (record.size() < bytes.size() / prefetched_records)
+        __builtin_prefetch(bytes.data() + prefetched_records * record.size());
+    std::string_view command =
+        bytes.substr(CommandRecord::header_bytes, static_cast<std::size_t>(record.command_bytes));
     const auto numbered =
-        record.is_numbered ? consensus::NumberedCommand::read(call.command) : std::nullopt;
+        record.is_numbered ? consensus::NumberedCommand::read(command) : std::nullopt;
     if (record.is_numbered && !numbered) return invalidate();
     untouched_ = false;
     cursor_ += record.size();
@@ -413,13 +411,15 @@ void MachineReplica::apply_next(const UserMachine& stored) {
             return skip_numbered(record, sources_.original_index(*numbered), std::move(*outcome),
                                  is_first_attempt);
         }
-        call.command = numbered->command;
+        command = numbered->command;
     }
-    // With only two captures, the std::function does not allocate.
-    const auto what =
-        exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
-    if (compares_snapshots_) digests_.add(record, call.reply.text, what.has_value());
-    judge_provisional(record.index, what.has_value(), record.index <= replayed_through_);
+    RecentReplies::Reply reply;
+    const auto what = exception_of([&] {
+        reply.text = machine_->apply(command, {record.index, record.sender, record.timestamp_ns});
+    });
+    if (compares_snapshots_) digests_.add(record, reply.text, what.has_value());
+    if (stored.control->is_provisional(record.index))
+        judge_provisional(record.index, what.has_value(), record.index <= replayed_through_);
     if (!what && !status_.failures.empty()) {
         status_changed_ |= std::erase_if(status_.failures, [&](const io::FailureText& each) {
                                return each.index == record.index;
@@ -431,26 +431,24 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         current_in_ = 0;
         report_failure(record, *what);
         // Snapshots hold this reply, so it omits the name of the submitter, who receives it.
-        call.reply = {"state machine \"" + name() +
-                          "\": apply() threw for the committed command at index " +
-                          std::to_string(record.index) + ": " + *what,
-                      RecentReplies::Reply::Kind::failed};
+        reply = {"state machine \"" + name() +
+                     "\": apply() threw for the committed command at index " +
+                     std::to_string(record.index) + ": " + *what,
+                 RecentReplies::Reply::Kind::failed};
     } else if (record.is_proposal && record.sender == status_.member &&
                std::ranges::binary_search(stored.control->waived, record.index)) {
         // The group has waived the command for this member, so a snapshot may still drop it.
-        call.reply = {
+        reply = {
             "the proposal has passed, but its reply is not available, because this member "
             "was out of the group or had no replica: do not propose it again",
             RecentReplies::Reply::Kind::lost};
     }
-    if (numbered) new_sources_.add_to_table(*numbered, record.index, call.reply);
-    replies_.add(record, std::move(call.reply));
+    if (numbered) new_sources_.add_to_table(*numbered, record.index, reply);
+    replies_.add(record, std::move(reply));
 }
 
 void MachineReplica::judge_provisional(std::uint64_t index, bool has_failed, bool is_final) {
-    if (backend_.feed.view().is_observer || (has_failed && !is_final) ||
-        !stored().control->is_provisional(index))
-        return;
+    if (backend_.feed.view().is_observer || (has_failed && !is_final)) return;
     std::vector<std::uint64_t>& indexes = has_failed ? status_.rejected : status_.confirmed;
     const auto at = std::ranges::lower_bound(indexes, index);
     if (at == indexes.end() || *at != index) indexes.insert(at, index);
@@ -492,7 +490,7 @@ void MachineReplica::skip_numbered(const CommandRecord& record, std::uint64_t or
                                  std::ranges::binary_search(status_.waived, original_index) ||
                                  std::ranges::binary_search(control.dropped, original_index) ||
                                  control.is_provisional(original_index));
-    if (reports_failure || !may_be_dropped) {
+    if ((reports_failure || !may_be_dropped) && control.is_provisional(record.index)) {
         judge_provisional(record.index, reports_failure,
                           !has_failed || record.index <= replayed_through_);
     }
@@ -527,7 +525,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
         pending_from_ = nothing_pending;
     } else {
         // A command that was carried over from an earlier incarnation has no log index.
-        const std::uint64_t index = next_record(stored).value_or(CommandRecord{}).index;
+        const std::string_view bytes = stored.commands.from(cursor_);
+        const std::uint64_t index =
+            starts_with_whole_record(bytes) ? CommandRecord::read(bytes.data()).index : 0;
         pending_from_ = index - std::min(index, backend_.feed.view().machines.index_base());
         // A sync must not complete in mid-replay, or its read would go back in time.
         if (index <= furthest_.index) pending_from_ = 0;

@@ -116,8 +116,9 @@ private:
     const UserMachine& stored() const;
     void follow_member(const io::MachineView& view);
     bool is_carried_over(const io::MachineView& view) const;
-    bool was_removed(const io::MachineView& view);
-    void check_support(const io::MachineView& view);
+    /// For these two functions, `found` is this machine in the current view, or null.
+    bool was_removed(const UserMachine* found);
+    void check_support(const UserMachine* found);
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
@@ -127,13 +128,11 @@ private:
     /// - apply() threw, and no checkpoint has verified the state since; or
     /// - the state has repeatedly differed from another replica's.
     bool is_trusted() const;
-    /// Returns the record at the cursor, or nullopt if there is no whole record.
-    std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
     void apply_next(const UserMachine& stored);
     /// Handles a numbered command that the table of sources has answered with `outcome`.
     void skip_numbered(const consensus::CommandRecord& record, std::uint64_t original_index,
                        RecentReplies::Reply outcome, bool is_first_attempt);
-    /// Records the result of a command for the worker, if this full member must confirm it.
+    /// Records the result of a provisional command for the worker, unless this is an observer.
     /// `is_final` is false for an exception that has yet to recur in a replay.
     void judge_provisional(std::uint64_t index, bool has_failed, bool is_final);
     /// Reports the exception `what` from apply(), and adds it to LocalReplica::failures.

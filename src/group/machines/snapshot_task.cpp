@@ -1,6 +1,5 @@
 #include "group/machines/snapshot_task.h"
 
-#include <exception>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -8,20 +7,6 @@
 #include "group/machines/reply_digests.h"
 
 namespace quorate::group {
-
-std::optional<std::string> exception_of(const std::function<void()>& call) {
-    try {
-        call();
-        return std::nullopt;
-    } catch (const std::exception& exception) {
-        return exception.what();
-    } catch (...) {
-        // glibc cancels a thread by unwinding its stack, which also ends up here, but with no
-        // current exception. Rethrow in that case, because glibc aborts if the unwinding stops.
-        if (!std::current_exception()) throw;
-        return "an exception that is not a std::exception";
-    }
-}
 
 void SnapshotTask::cancel() {
     if (fork_.in_child()) return;

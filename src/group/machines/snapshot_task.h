@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <optional>
 #include <string>
@@ -54,6 +55,19 @@ private:
 };
 
 /// Calls `call`. Returns the description of the exception that it threw, or nullopt if none.
-std::optional<std::string> exception_of(const std::function<void()>& call);
+template <class Call>
+std::optional<std::string> exception_of(const Call& call) {
+    try {
+        call();
+        return std::nullopt;
+    } catch (const std::exception& exception) {
+        return exception.what();
+    } catch (...) {
+        // glibc cancels a thread by unwinding its stack, which also ends up here, but with no
+        // current exception. Rethrow in that case, because glibc aborts if the unwinding stops.
+        if (!std::current_exception()) throw;
+        return "an exception that is not a std::exception";
+    }
+}
 
 }  // namespace quorate::group
