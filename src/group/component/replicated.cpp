@@ -44,10 +44,12 @@ public:
         return issue(*group);
     }
 
-    Request submit(Group::Impl& group, std::string_view command, bool as_leader, Completion done) {
+    Request submit(Group::Impl& group, std::string_view command, bool as_leader,
+                   Completion&& done) {
         if (auto refusal = check_accepts_commands()) return std::move(*refusal);
-        return send(group, {replica_->name(), command}, {.data = {}, .as_leader = as_leader},
-                    std::move(done));
+        return with_encoding({replica_->name(), command}, [&](Payload&& data) {
+            return group.submit({.data = std::move(data), .as_leader = as_leader}, std::move(done));
+        });
     }
     Request submit_once(Group::Impl& group, const consensus::NumberedCommand& command,
                         Completion done) {
@@ -65,12 +67,13 @@ public:
         if (auto refusal = check_accepts_commands()) return std::move(*refusal);
         const std::string name = replica_->name() + consensus::AddressedCommand::numbered_mark;
         const bool starts_source = *start && (*start)->sequence == command.sequence;
-        return send(group, {name, command.encode()},
-                    {.data = {},
-                     .is_numbered = true,
-                     .starts_source = starts_source,
-                     .start = std::move(*start)},
-                    std::move(done));
+        return with_encoding({name, command.encode()}, [&](Payload&& data) {
+            return group.submit({.data = std::move(data),
+                                 .is_numbered = true,
+                                 .starts_source = starts_source,
+                                 .start = std::move(*start)},
+                                std::move(done));
+        });
     }
     Request propose(Group::Impl& group, std::string_view command, VoteOptions options,
                     Completion done) {
@@ -101,13 +104,10 @@ private:
                      "cannot submit a command, because the replica of \"" + replica_->name() +
                          "\" has no valid state: wait until it is current"};
     }
-    /// Submits `request` with `addressed` as its data.
-    static Request send(Group::Impl& group, const consensus::AddressedCommand& addressed,
-                        io::SendOrdered request, Completion done) {
-        const auto issue = [&](Payload data) {
-            request.data = std::move(data);
-            return group.submit(std::move(request), std::move(done));
-        };
+    /// Returns `issue(data)`, where `data` is the encoding of `addressed`. A short encoding has no
+    /// owner, and is valid only during that call.
+    template <class Issue>
+    static Request with_encoding(const consensus::AddressedCommand& addressed, const Issue& issue) {
         if (addressed.size() <= preallocated_message_bytes) {
             char bytes[preallocated_message_bytes];
             addressed.write(bytes);
