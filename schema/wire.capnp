@@ -513,6 +513,11 @@ struct ProposalReply {
 # its leadership.
 struct Sync {
   round @0 :UInt64;
+  # The sender's last entry, if the sender confirms the leader of its term. Otherwise, and from 0.5.0, all are 0.
+  heldIndex @1 :UInt64;
+  heldTerm @2 :UInt64;
+  heldToken @3 :UInt32;
+  heldChecksum @4 :UInt32;
 }
 
 struct SyncReply {

@@ -154,8 +154,8 @@ struct MemberOptions {
     std::size_t uncommitted_bytes = 64 << 20;
     /// How much of the log stays in memory, for members that are behind: applied entries, 100 to
     /// 100,000,000, and their bytes, 64 KiB to 64 GiB. A member that is further behind gets the state
-    /// instead. A cut of the log leaves a fiftieth of the entries (a sixteenth of the bytes), and
-    /// more while a member that answers needs more.
+    /// instead. A compaction leaves a fiftieth of the entries (a sixteenth of the bytes), and more while a
+    /// responsive member needs more. A complete volatile group drops at once what every member holds.
     std::size_t kept_entries = 1'000'000;
     std::size_t kept_bytes = 256 << 20;
     std::size_t open_polls = 1024;        ///< votes and actions open at once while this member leads, 1 to 1024

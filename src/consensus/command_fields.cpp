@@ -289,6 +289,15 @@ void describe(Fields<schema_log::Command, mode> fields, Command& command) {
     return message.getSegmentsForOutput()[0].size() * word_bytes;
 }
 
+base::PayloadList encode_run(std::span<const ChangeRegistry> changes) {
+    std::size_t bytes = 0;
+    for (const ChangeRegistry& change : changes) bytes += max_encoded_size(change);
+    base::PayloadList::Builder run(changes.size(), bytes);
+    char* const limit = run.end() + bytes;
+    for (const ChangeRegistry& change : changes) run.add(encode_into(change, {run.end(), limit}));
+    return std::move(run).finish();
+}
+
 [[gnu::flatten]] bool read_registry_change(std::string_view bytes, ChangeRegistry& change) {
     if (bytes.size() < 2 * word_bytes || !is_aligned(bytes.data())) return false;
     // encode() puts the Command right after the root pointer. This test only spares the other kinds

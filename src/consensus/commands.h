@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/payload_list.h"
 #include "base/start.h"
 #include "base/time.h"
 #include "consensus/clients.h"
@@ -294,6 +295,8 @@ std::size_t max_encoded_size(const ChangeRegistry& change);
 /// Writes the bytes of encode(change) to `into`, and returns their number, a multiple of 8. `into`
 /// must be aligned to 8 bytes. Its first max_encoded_size(change) bytes are overwritten.
 std::size_t encode_into(const ChangeRegistry& change, std::span<char> into);
+/// Returns the bytes of encode() for each of `changes`, of which there is at least one.
+base::PayloadList encode_run(std::span<const ChangeRegistry> changes);
 /// Decodes a ChangeRegistry as decode() would, but reuses the memory of `change`, whose data then
 /// refers to `bytes` without keeping them alive. Returns false, leaving `change` unspecified, for
 /// other commands and for invalid, unaligned or unusually arranged bytes: use decode() for those.

@@ -14,19 +14,44 @@ namespace quorate::io {
 /// iteration. The bound keeps a flood from delaying the timers.
 inline constexpr std::size_t max_inputs_per_turn = 1024;
 
-/// The maximum size of a run's encoding, with its table of offsets. Its whole buffer stays allocated while the component
-/// retains one of its messages.
+/// The maximum size of a run's encoding, with its table of offsets. Its whole buffer stays
+/// allocated while the component retains one of its messages.
 inline constexpr std::size_t max_run_bytes = 32'000;
 
-/// Returns whether the single request `next` can join `run`.
-inline bool continues(const SendOrdered& run, const SendOrdered& next) {
+/// Adds the single request `next` to `run`, or returns false and changes neither.
+inline bool extend_run(SendOrdered& run, SendOrdered& next) {
+    const std::size_t added = consensus::ordered_size(next.data.size());
     const std::size_t bytes = consensus::ordered_size(run.data.size()) + run.following_bytes +
-                              consensus::ordered_size(next.data.size()) +
-                              (run.following.size() + 2) * base::PayloadList::start_bytes;
-    return next.request == run.end() && bytes <= max_run_bytes && !run.start && !next.start &&
-           next.as_leader == run.as_leader && next.for_machine == run.for_machine &&
-           (!run.for_machine ||
-            consensus::AddressedCommand::share_machine(run.data.view(), next.data.view()));
+                              added + (run.following.size() + 2) * base::PayloadList::start_bytes;
+    if (next.request != run.end() || bytes > max_run_bytes || run.start || next.start ||
+        next.as_leader != run.as_leader || next.for_machine != run.for_machine ||
+        (run.for_machine &&
+         !consensus::AddressedCommand::share_machine(run.data.view(), next.data.view())))
+        return false;
+    run.following_bytes += added;
+    run.following.push_back(std::move(next.data));
+    return true;
+}
+
+/// Estimates the size of a transaction's encoding.
+inline std::size_t encoded_bytes_of(const SendTransaction& change) {
+    constexpr std::size_t per_command = 128;
+    constexpr std::size_t per_operation = 64;
+    std::size_t bytes = per_command;
+    for (const registry::Part& part : change.parts)
+        bytes += per_operation + registry::bytes_of(part);
+    for (const std::string& identity : change.identities) bytes += identity.size();
+    return bytes;
+}
+
+inline bool extend_run(SendTransaction& run, SendTransaction& next) {
+    const std::size_t added = encoded_bytes_of(next);
+    if (next.request != run.end() || next.identities != run.identities ||
+        encoded_bytes_of(run) + run.following_bytes + added > max_run_bytes)
+        return false;
+    run.following_bytes += added;
+    run.following.push_back(std::move(next.parts));
+    return true;
 }
 
 /// The loop processes these fields in declaration order.
@@ -36,16 +61,10 @@ struct Inputs {
     std::vector<Command> commands;        ///< component requests and timed action wake-ups
     std::vector<ClientRequests> clients;  ///< requests of the clients that this member serves
 
-    /// Appends `command`, or adds it to the run of ordered messages at the end of `commands`.
+    /// Appends `command`, or adds it to the run at the end of `commands`.
     void add(Command&& command) {
-        auto* const next = std::get_if<SendOrdered>(&command);
-        auto* const run = commands.empty() ? nullptr : std::get_if<SendOrdered>(&commands.back());
-        if (next == nullptr || run == nullptr || !continues(*run, *next)) {
+        if (!extends<SendOrdered>(command) && !extends<SendTransaction>(command))
             commands.push_back(std::move(command));
-            return;
-        }
-        run->following_bytes += consensus::ordered_size(next->data.size());
-        run->following.push_back(std::move(next->data));
     }
     bool empty() const {
         return written.empty() && arrived.empty() && commands.empty() && clients.empty();
@@ -55,6 +74,14 @@ struct Inputs {
         arrived.clear();
         commands.clear();
         clients.clear();
+    }
+
+private:
+    template <class Request>
+    bool extends(Command& command) {
+        auto* const next = std::get_if<Request>(&command);
+        auto* const run = commands.empty() ? nullptr : std::get_if<Request>(&commands.back());
+        return next != nullptr && run != nullptr && extend_run(*run, *next);
     }
 };
 

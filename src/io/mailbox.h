@@ -277,6 +277,13 @@ struct SendTransaction {
     RequestId request = 0;
     std::vector<registry::Part> parts;
     std::vector<std::string> identities = {};  ///< that access lists may name
+    /// The operations of the following requests, which have consecutive numbers and the same
+    /// identities. They form a run with this one (Inputs::add()).
+    base::RecyclingVector<std::vector<registry::Part>> following = {};
+    std::size_t following_bytes = 0;  ///< an estimate of the size of their encodings
+
+    /// Returns the number after that of the run's last request.
+    RequestId end() const { return request + 1 + following.size(); }
 };
 /// Coordinator::leave_group() and stop_group().
 struct LeaveGroup {

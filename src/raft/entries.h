@@ -1,8 +1,9 @@
 // A sequence of log entries that is cheap to copy and slice.
 //
-// The entries are stored in *runs*. The commands that a leader proposes together form one run, which
-// stays one object in the log, in an Append and in the output, so the cost of replicating them does
-// not depend on their number. A single entry is a run of one. Slicing may split a run anywhere.
+// The entries are stored in *runs*. The commands that a leader proposes together form one run,
+// which stays one object in the log, in an Append and in the output, so the cost of replicating
+// them does not depend on their number. A single entry is a run of one. Slicing may split a run
+// anywhere.
 //
 //   for (const Entry& entry : entries) …        // creates each Entry
 //   for (const Run& run : entries.runs()) …     // creates nothing
@@ -37,12 +38,13 @@ struct Run {
         return checksum == 0 ? 0 : checksum + static_cast<std::uint32_t>(position);
     }
     Entry at(std::size_t position) const {
-        return {term, index + position, kind, checksum_at(position), data.at(position),
+        return {term,         index + position, kind, checksum_at(position), data.at(position),
                 configuration};
     }
     Run part(std::size_t position, std::size_t count) const {
-        return {term, index + position, kind, checksum_at(position), data.part(position, count),
-                configuration};
+        return {
+            term,         index + position, kind, checksum_at(position), data.part(position, count),
+            configuration};
     }
     /// These two are as in Entry.
     bool withheld() const { return kind == EntryKind::application && data.bytes().size() == 0; }

@@ -5,8 +5,7 @@ namespace quorate::raft {
 bool differ_in_receiver_alone(const Append& a, const Append& b) {
     return a.term == b.term && a.prev_index == b.prev_index && a.prev_term == b.prev_term &&
            a.commit == b.commit && a.sent == b.sent && a.commit_only == b.commit_only &&
-           a.hand_over == b.hand_over &&
-           a.entries.size() == b.entries.size() &&
+           a.hand_over == b.hand_over && a.entries.size() == b.entries.size() &&
            a.entries.data_bytes() == b.entries.data_bytes();
 }
 

@@ -83,9 +83,9 @@ void Raft::receive(Moment now, MemberId from, const Message& message) {
 }
 
 Result<Index> Raft::propose(Moment now, base::PayloadList commands, EntryKind kind) {
-    QUORATE_CHECK(
-        kind == EntryKind::command || (kind == EntryKind::application && commands.bytes().size() > 0),
-        "only commands and non-empty application data can be proposed");
+    QUORATE_CHECK(kind == EntryKind::command ||
+                      (kind == EntryKind::application && commands.bytes().size() > 0),
+                  "only commands and non-empty application data can be proposed");
     if (role_ != Role::leader) {
         return Error{ErrorCode::not_leader,
                      "this member is not the leader: send the command to the leader"};

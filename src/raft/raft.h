@@ -157,7 +157,14 @@ public:
     /// The answer is in Output::reads_ready, or reads_lost, once: of reads that come in one turn,
     /// one round of heartbeats answers all. A lease answers none: another leader may commit while
     /// it runs. Errors: not_leader; would_block over max_reads.
-    Result<> read(Moment now, std::uint64_t read);
+    ///
+    /// `confirmation` is the result of confirmation() at the member `from`, after the read began
+    /// there. If that member and this leader are a quorum, the read needs no round.
+    Result<> read(Moment now, std::uint64_t read, MemberId from = {},
+                  const HeldEntry& confirmation = {});
+    /// Returns this follower's last entry if that is of its current term, and if it would grant the
+    /// leader a lease. Otherwise the result is empty.
+    HeldEntry confirmation(Moment now) const;
     /// Starts a change to these voters and learners by joint consensus (section 4.3); a change of
     /// learners alone takes one entry. The joint state is left by itself. Leader only. A voter that
     /// becomes a learner leaves the configuration first: it takes a second change to name it a
@@ -390,7 +397,8 @@ private:
     // ---- raft.cpp: terms and roles ----
     void become_follower(Moment now, Term term, MemberId leader);
     void arm_election_timer(Moment now);
-    void append_own(EntryKind kind, base::PayloadList data, std::shared_ptr<const Configuration> changed);
+    void append_own(EntryKind kind, base::PayloadList data,
+                    std::shared_ptr<const Configuration> changed);
     void truncate_log(Index from);
     void send(MemberId to, Message message) { requests_.push_back({to, std::move(message)}); }
     void reply(MemberId to, Message message) { replies_.push_back({to, std::move(message)}); }

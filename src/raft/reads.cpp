@@ -6,7 +6,13 @@
 
 namespace quorate::raft {
 
-Result<> Raft::read(Moment now, std::uint64_t read) {
+HeldEntry Raft::confirmation(Moment now) const {
+    const bool confirms =
+        role_ == Role::follower && !withholding(now) && log_.last_term() == hard_state_.term;
+    return confirms ? held_entry(log_.last_index()) : HeldEntry{};
+}
+
+Result<> Raft::read(Moment now, std::uint64_t read, MemberId from, const HeldEntry& confirmation) {
     if (role_ != Role::leader) {
         return Error{
             ErrorCode::not_leader,
@@ -15,6 +21,17 @@ Result<> Raft::read(Moment now, std::uint64_t read) {
     if (leading_.reads.size() >= options_.max_reads) {
         return Error{ErrorCode::would_block,
                      "too many pending reads: retry when some of them have completed"};
+    }
+    // The confirmation proves what a reply to a heartbeat would: the follower knew of no later
+    // term, and held no entry that a reverted leader lacks or does not know to be committed.
+    const auto confirms = [&](MemberId id) { return id == options_.self || id == from; };
+    if (confirmation.term == hard_state_.term && confirmation.index <= commit_index_ &&
+        established() && log_.term_at(confirmation.index) && !is_dead(from) &&
+        confirmation.token == options_.token &&
+        confirmation.checksum == log_.checksum_at(confirmation.index) &&
+        is_quorum(configuration(), confirms)) {
+        reads_ready_.push_back({read, commit_index_});
+        return Done{};
     }
     // A request that was sent at this very moment may have been sent before the read was asked for.
     const Nanos since = leading_.last_asked == now.elapsed ? now.elapsed + Nanos{1} : now.elapsed;

@@ -166,7 +166,8 @@ base::OutgoingFrame FlatEncoder::encode(const Header& header, const RaftFrame& f
 
 FlatParts::FlatParts(std::string_view frame) {
     const std::string_view sizes = take_part(frame, prefix_bytes).substr(common_prefix_bytes);
-    root = capnp::readDataStruct<capn::Frame>(take_words(frame, static_cast<std::uint8_t>(sizes[0])));
+    root =
+        capnp::readDataStruct<capn::Frame>(take_words(frame, static_cast<std::uint8_t>(sizes[0])));
     body = take_words(frame, static_cast<std::uint8_t>(sizes[1]));
     require(!frame.empty(), "a flat frame is truncated");
     group = take_part(frame, 1U + static_cast<std::uint8_t>(frame.front())).substr(1);

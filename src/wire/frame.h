@@ -297,6 +297,7 @@ struct ProposalReply {
 /// Asks the leader what is decided. It answers once a quorum has confirmed that it still leads.
 struct Sync {
     std::uint64_t round = 0;
+    raft::HeldEntry confirmation = {};  ///< Raft::confirmation()
 };
 struct SyncReply {
     std::uint64_t round = 0;  ///< as asked

@@ -93,6 +93,10 @@ void describe(Fields<capn::ProposalReply> fields, ProposalReply& reply) {
 template <Mode mode>
 void describe(Fields<capn::Sync, mode> fields, Sync& sync) {
     FIELD(Round, sync.round);
+    FIELD(HeldIndex, sync.confirmation.index);
+    FIELD(HeldTerm, sync.confirmation.term);
+    FIELD(HeldToken, sync.confirmation.token);
+    FIELD(HeldChecksum, sync.confirmation.checksum);
 }
 
 template <Mode mode>

@@ -159,48 +159,49 @@ void write_flat_fields(capn::Frame::Builder to, const Header& header) {
 }
 
 void write_flat_fields(capn::Append::Builder to, const raft::Append& append) {
-        to.setTerm(append.term);
-        to.setPrevIndex(append.prev_index);
-        to.setPrevTerm(append.prev_term);
-        to.setPrevToken(append.prev_token);
-        to.setPrevChecksum(append.prev_checksum);
-        to.setHandOver(static_cast<std::uint8_t>(append.hand_over));
-        to.setDiskStalled(append.disk_stalled);
-        to.setSilentHolder(append.silent_holder);
-        to.setCommit(append.commit);
-        to.setSuccessorRank(append.successor_rank);
-        to.setCommitOnly(append.commit_only);
-        to.setOwedNs(append.owed.count());
-        to.setVotersHeard(append.backing.voters);
-        to.setMayFail(append.backing.may_fail);
-        to.setSentNs(append.sent.count());
-to.setHeldByAll(append.held_by_all);
+    to.setTerm(append.term);
+    to.setPrevIndex(append.prev_index);
+    to.setPrevTerm(append.prev_term);
+    to.setPrevToken(append.prev_token);
+    to.setPrevChecksum(append.prev_checksum);
+    to.setHandOver(static_cast<std::uint8_t>(append.hand_over));
+    to.setDiskStalled(append.disk_stalled);
+    to.setSilentHolder(append.silent_holder);
+    to.setCommit(append.commit);
+    to.setSuccessorRank(append.successor_rank);
+    to.setCommitOnly(append.commit_only);
+    to.setOwedNs(append.owed.count());
+    to.setVotersHeard(append.backing.voters);
+    to.setMayFail(append.backing.may_fail);
+    to.setSentNs(append.sent.count());
+    to.setHeldByAll(append.held_by_all);
 }
 
-void write_flat_fields(capn::AppendReply::Builder to, const raft::AppendReply& reply, const RaftFrame& frame) {
-        to.setTerm(reply.term);
-        to.setAccepted(reply.accepted);
-        to.setMatch(reply.match);
-        to.setHintIndex(reply.hint_index);
-        to.setHintTerm(reply.hint_term);
-        to.setNeedsSnapshot(reply.needs_snapshot);
-        to.setPromise(reply.promise);
-        to.setPromisedForNs(reply.promised_for.count());
-        to.setPriority(reply.priority);
-        to.setDeclines(reply.declines);
-        to.setWriteTimeUs(in_microseconds(reply.write_time));
-        to.setDiskStalled(reply.disk_stalled);
-        to.setStopping(reply.stopping);
-        to.setHeldIndex(reply.held.index);
-        to.setHeldToken(reply.held.token);
-        to.setHeldChecksum(reply.held.checksum);
-        to.setAttentive(reply.attention == raft::Attention::attentive);
-        to.setLapsed(reply.attention == raft::Attention::lapsed);
-        to.setRawNs(frame.raw.count());
-        constexpr base::Nanos unit = RaftFrame::held_for_unit;
-        to.setHeldFor(static_cast<std::uint16_t>(std::clamp<std::int64_t>(
-            (frame.held_for + unit - base::Nanos{1}) / unit, 0, UINT16_MAX)));
-        to.setSentNs(reply.sent.count());
+void write_flat_fields(capn::AppendReply::Builder to, const raft::AppendReply& reply,
+                       const RaftFrame& frame) {
+    to.setTerm(reply.term);
+    to.setAccepted(reply.accepted);
+    to.setMatch(reply.match);
+    to.setHintIndex(reply.hint_index);
+    to.setHintTerm(reply.hint_term);
+    to.setNeedsSnapshot(reply.needs_snapshot);
+    to.setPromise(reply.promise);
+    to.setPromisedForNs(reply.promised_for.count());
+    to.setPriority(reply.priority);
+    to.setDeclines(reply.declines);
+    to.setWriteTimeUs(in_microseconds(reply.write_time));
+    to.setDiskStalled(reply.disk_stalled);
+    to.setStopping(reply.stopping);
+    to.setHeldIndex(reply.held.index);
+    to.setHeldToken(reply.held.token);
+    to.setHeldChecksum(reply.held.checksum);
+    to.setAttentive(reply.attention == raft::Attention::attentive);
+    to.setLapsed(reply.attention == raft::Attention::lapsed);
+    to.setRawNs(frame.raw.count());
+    constexpr base::Nanos unit = RaftFrame::held_for_unit;
+    to.setHeldFor(static_cast<std::uint16_t>(
+        std::clamp<std::int64_t>((frame.held_for + unit - base::Nanos{1}) / unit, 0, UINT16_MAX)));
+    to.setSentNs(reply.sent.count());
 }
 
 void write_tick(capn::Tick::Builder to, const Tick& tick) {

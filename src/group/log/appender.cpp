@@ -80,6 +80,16 @@ wire::ProposalReply rejection_of(RequestId request, Error error) {
     return {request, error.code, error.code == ErrorCode::refused ? std::move(error.message) : ""};
 }
 
+/// Returns the first proposals that io::max_run_bytes admits, and at least one.
+std::span<const wire::Proposal> first_that_fit_a_run(std::span<const wire::Proposal> proposals) {
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < proposals.size(); ++count) {
+        bytes += proposals[count].command.size() + base::PayloadList::start_bytes;
+        if (count > 0 && bytes > io::max_run_bytes) break;
+    }
+    return proposals.first(count);
+}
+
 }  // namespace
 
 Error member_lacks_level(const std::string& name, std::uint16_t level) {
@@ -198,10 +208,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         bytes = {};
     }
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
-        const raft::Index unapplied = group_.raft->log().last_index() - group_.raft->handed_out();
-        registry::refuse_exhausted_sequences(change->parts, group_.machine->registry().tree(),
-                                             unapplied * registry::max_parts);
-        change->now_ms = context_.realtime_ms();
+        stamp({change, 1});
         bytes = {};
     }
     if (waits_for_clocks) {
@@ -219,6 +226,16 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     auto error = put_in(command, bytes);
     if (!error && asks) polls_.will_open();
     return error;
+}
+
+void Appender::stamp(std::span<consensus::ChangeRegistry> changes) const {
+    raft::Index unapplied = group_.raft->log().last_index() - group_.raft->handed_out();
+    const std::int64_t now_ms = context_.realtime_ms();
+    for (consensus::ChangeRegistry& change : changes) {
+        registry::refuse_exhausted_sequences(change.parts, group_.machine->registry().tree(),
+                                             unapplied++ * registry::max_parts);
+        change.now_ms = now_ms;
+    }
 }
 
 bool Appender::awaits_level() const {
@@ -383,6 +400,37 @@ void Appender::handle_proposals(const wire::Header& from, const wire::Proposals&
         rest = rest.subspan(handle_run(from.sender, rest));
 }
 
+/// These two encode the run with which `proposals` begins. `first` is its decoded first command.
+/// The copy gives the run one buffer, and the leader's timestamp.
+base::PayloadList Appender::encode_forwarded(const consensus::OrderedMessage& first,
+                                             std::span<const wire::Proposal> proposals) const {
+    std::size_t count = 1;
+    std::size_t bytes = consensus::ordered_size(first.data.size());
+    for (; count < proposals.size(); ++count) {
+        const std::string_view next = proposals[count].command.view();
+        if (!consensus::continues_run(proposals.front().command.view(), next, count)) break;
+        bytes += next.size();
+    }
+    consensus::RunEncoder run(first, count, bytes);
+    run.add(first.data.view());
+    for (const wire::Proposal& each : proposals.subspan(1, count - 1))
+        run.add(consensus::data_of(each.command.view()));
+    return std::move(run).finish();
+}
+
+base::PayloadList Appender::encode_forwarded(const consensus::ChangeRegistry& first,
+                                             std::span<const wire::Proposal> proposals) const {
+    base::RecyclingVector<consensus::ChangeRegistry> changes{first};
+    for (const wire::Proposal& each : proposals.subspan(1)) {
+        consensus::ChangeRegistry next;
+        if (!consensus::read_registry_change(each.command.view(), next) || next.from != first.from)
+            break;
+        changes.push_back(std::move(next));
+    }
+    stamp(changes);
+    return consensus::encode_run(changes);
+}
+
 /// Handles the first proposal and those that continue its run, and returns their number.
 std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal> proposals) {
     Payload bytes = proposals.front().command;
@@ -391,31 +439,25 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
         ++context_.drops[DropCause::garbage];
         return 1;
     }
-    std::size_t count = 1;
-    std::size_t run_bytes = bytes.size();
-    for (; count < proposals.size(); ++count) {
-        const std::string_view next = proposals[count].command.view();
-        const std::size_t table = (count + 1) * base::PayloadList::start_bytes;
-        if (run_bytes + next.size() + table > io::max_run_bytes ||
-            !consensus::continues_run(bytes.view(), next, count))
-            break;
-        run_bytes += next.size();
-    }
     if (std::int64_t* const timestamp = consensus::command_timestamp_of(*command)) {
         *timestamp = context_.clock.realtime().count();
         bytes = {};
     }
+    const auto* const message = std::get_if<consensus::OrderedMessage>(&*command);
+    const auto* const change = std::get_if<consensus::ChangeRegistry>(&*command);
+    proposals = first_that_fit_a_run(proposals);
+    std::size_t count = 1;
     Accepted accepted;
     if (!is_open()) {
         accepted.error = Error{ErrorCode::no_leader, {}};
-    } else if (count == 1) {
+    } else if (proposals.size() == 1 || (message == nullptr && change == nullptr)) {
         accepted.error = take(*command, bytes);
     } else {
-        consensus::RunEncoder run(std::get<consensus::OrderedMessage>(*command), count, run_bytes);
-        for (const wire::Proposal& each : proposals.first(count))
-            run.add(consensus::data_of(each.command.view()));
-        context_.copy_budget.charge(run_bytes);
-        accepted = take_run(*command, std::move(run).finish());
+        const base::PayloadList run = message != nullptr ? encode_forwarded(*message, proposals)
+                                                         : encode_forwarded(*change, proposals);
+        context_.copy_budget.charge(run.bytes().size());
+        count = run.count();
+        accepted = take_run(*command, run);
     }
     for (std::size_t i = accepted.count; accepted.error && i < count; ++i) {
         const RequestId request = proposals[i].request;
@@ -425,63 +467,6 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
                                     : wire::ProposalReply{request, accepted.error->code});
     }
     return count;
-}
-
-// ---- Forwarder ----
-
-namespace {
-/// The target size of a Proposals frame. One frame's commands fill about two of the leader's
-/// Appends.
-constexpr std::size_t frame_bytes = 64 * 1024;
-}  // namespace
-
-void Forwarder::add(std::uint64_t request, Payload command) {
-    if (frames_.empty() || bytes_ >= frame_bytes) {
-        frames_.emplace_back();
-        bytes_ = 0;
-    }
-    bytes_ += command.size();
-    frames_.back().each.push_back({request, std::move(command)});
-}
-
-bool Forwarder::send_copy_ahead(const Payload& command) {
-    const MemberId leader = group_.leader();
-    if (!sender_.has_bulk_for(leader)) return false;
-    wire::Proposals copy;
-    copy.each.push_back({0, command});
-    return sender_.send_ahead(sender_.endpoint_of(leader),
-                              wire::encode_for_sending(sender_.frame_to(leader, std::move(copy))));
-}
-
-bool Forwarder::send_if_long() {
-    const bool is_long = frames_.size() > 1 || bytes_ >= frame_bytes;
-    return !is_long || flush();
-}
-
-bool Forwarder::flush() {
-    bool all_left = true;
-    // Once a frame cannot be sent, fail all later frames too, so that commands are not reordered.
-    for (wire::Proposals& together : frames_) all_left = send(std::move(together), all_left);
-    frames_.clear();
-    bytes_ = 0;
-    return all_left;
-}
-
-bool Forwarder::send(wire::Proposals together, bool has_room) {
-    const MemberId leader = group_.leader();
-    std::size_t bytes = 0;
-    for (const wire::Proposal& each : together.each) bytes += each.command.size();
-    sender_.note_bulk(leader, bytes);
-    const wire::Frame frame = sender_.frame_to(leader, std::move(together));
-    const std::string& endpoint = sender_.endpoint_of(leader);
-    if (has_room && !endpoint.empty() &&
-        sender_.send_bytes(endpoint, wire::encode_for_sending(frame))) {
-        return true;
-    }
-    for (const wire::Proposal& each : std::get<wire::Proposals>(frame.body).each) {
-        stuck_(each.request);
-    }
-    return false;
 }
 
 }  // namespace quorate::group

@@ -1,14 +1,10 @@
-// The two paths by which a command reaches the Raft log: the leader appends it, and a follower
-// forwards it to the leader.
+// The leader's path from a command to the Raft log. forwarder.h has that of a follower.
 //
-//   appender.take(command, bytes);        // leader: a command from this member
-//   appender.handle_proposals(from, p);   // leader: commands that a follower forwarded
-//   appender.append(command);             // leader: an internal command, such as ExpirePoll
+//   appender.take(command, bytes);        // a command from this member
+//   appender.handle_proposals(from, p);   // commands that a follower forwarded
+//   appender.append(command);             // an internal command, such as ExpirePoll
 //
-//   forwarder.add(request, command);      // follower: queue a command
-//   forwarder.flush();                    // follower: send at the end of the loop iteration
-//
-// Every member has both objects, because it may become the leader. They live as long as an
+// Every member has an Appender, because it may become the leader. It lives as long as an
 // incarnation.
 #pragma once
 
@@ -53,8 +49,11 @@ public:
     /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
     /// needed and stores the result there.
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
-    /// Like take(), for the encodings of a run of ordered messages that begins with `first`.
+    /// Like take(), for the encodings of a run of ordered messages or of registry changes, which
+    /// begins with `first`. The caller must have passed the changes to stamp().
     Accepted take_run(const consensus::Command& first, const base::PayloadList& run);
+    /// Completes registry changes that are about to be appended in this order.
+    void stamp(std::span<consensus::ChangeRegistry> changes) const;
     void handle_proposals(const wire::Header& from, const wire::Proposals& frame);
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice, so callers retry it until it takes effect. Does nothing while a
@@ -73,6 +72,10 @@ public:
 
 private:
     std::size_t handle_run(MemberId sender, std::span<const wire::Proposal> proposals);
+    base::PayloadList encode_forwarded(const consensus::OrderedMessage& first,
+                                       std::span<const wire::Proposal> proposals) const;
+    base::PayloadList encode_forwarded(const consensus::ChangeRegistry& first,
+                                       std::span<const wire::Proposal> proposals) const;
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes) {
         return put_run_in(command, std::move(bytes)).error;
     }
@@ -110,42 +113,6 @@ private:
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
     /// The end of the latest wait for members to announce their levels.
     Nanos announcements_due_ = base::long_ago;
-};
-
-/// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,
-/// up to a size limit. Queries to the leader (Sync, KeepSession, KeepClients) are not commands, and
-/// use their own frames.
-class Forwarder : Services {
-public:
-    /// Called for each command that could not be sent, because the link to the leader is full or
-    /// the leader's endpoint is unknown.
-    using Stuck = std::function<void(std::uint64_t request)>;
-
-    Forwarder(const Services& services, Stuck stuck)
-        : Services(services), stuck_(std::move(stuck)) {}
-
-    /// Queues `command`. If the leader rejects it, the leader sends a ProposalReply that carries
-    /// `request`, unless `request` is 0.
-    void add(std::uint64_t request, Payload command);
-    /// If the link to the leader is congested, sends a copy of `command` ahead of the queued
-    /// frames. Returns whether it sent a copy.
-    ///
-    /// The copy may be lost, so the caller must also call add(). The leader may then receive the
-    /// command twice, so use this only for idempotent commands.
-    bool send_copy_ahead(const Payload& command);
-    /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
-    /// fails.
-    bool send_if_long();
-    /// Sends all queued commands. Returns false if some could not be sent; those are dropped and
-    /// reported to the Stuck callback.
-    bool flush();
-
-private:
-    bool send(wire::Proposals together, bool has_room);
-
-    const Stuck stuck_;
-    std::vector<wire::Proposals> frames_;  ///< The frames that wait to be sent.
-    std::size_t bytes_ = 0;                ///< The bytes of commands in the last frame.
 };
 
 }  // namespace quorate::group

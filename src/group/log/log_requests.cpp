@@ -28,8 +28,10 @@ void LogSubsystem::handle(io::SendOrdered& command, const Intake& intake) {
 
 void LogSubsystem::handle(io::SendTransaction& command, const Intake& intake) {
     if (context_.options.member.role == Role::witness) {
-        context_.failed(command.request, ErrorCode::bad_argument,
-                        "a witness cannot change the registry: it stores no copy of the registry");
+        context_.failed(
+            command.request, command.end(),
+            {ErrorCode::bad_argument,
+             "a witness cannot change the registry: it stores no copy of the registry"});
         return;
     }
     proposer_.change_registry(command, intake.deadline);

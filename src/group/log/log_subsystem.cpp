@@ -37,7 +37,8 @@ void LogSubsystem::handle(const wire::Header&, const wire::ProposalReply& frame)
 }
 
 void LogSubsystem::handle(const wire::Header& from, const wire::Sync& frame) {
-    if (group_.leads() && group_.has(from.sender)) syncs_->asked(from.sender, frame.round);
+    if (group_.leads() && group_.has(from.sender))
+        syncs_->asked(from.sender, frame.round, frame.confirmation);
 }
 
 void LogSubsystem::handle(const wire::Header& from, const wire::SyncReply& frame) {

@@ -170,7 +170,7 @@ bool Proposer::has_to_wait() const {
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline) {
     deadline = std::min(deadline, context_.now() + request_timeout);
     if (changes_.empty() && !has_to_wait()) return change_registry(change, deadline, false);
-    context_.requests.open(change.request, Wait::leader);
+    context_.requests.open(change.request, change.end(), Wait::leader);
     changes_.push_back({std::move(change), deadline});
 }
 
@@ -179,14 +179,32 @@ void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline
 /// of order.
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited) {
     const RequestId serial = change.request;
-    ask(serial,
+    consensus::Command first =
         consensus::ChangeRegistry{.from = context_.self,
                                   .request = serial,
                                   .settled_below = settled_below(serial),
                                   .again = has_waited,
-                                  .parts = std::move(change.parts),
-                                  .identities = std::move(change.identities)},
-        deadline);
+                                  .identities = std::move(change.identities)};
+    PendingRequest pending{.component_request = serial, .deadline = deadline};
+    if (const auto error = prepare(serial, pending, first))
+        return context_.failed(serial, change.end(), *error);
+
+    base::RecyclingVector<consensus::ChangeRegistry> changes(
+        1 + change.following.size(), std::get<consensus::ChangeRegistry>(first));
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+        changes[i].request += i;
+        changes[i].parts = std::move(i == 0 ? change.parts : change.following[i - 1]);
+    }
+    if (group_.leads()) inside_.appender->stamp(changes);
+    const base::PayloadList encoded = consensus::encode_run(changes);
+    context_.copy_budget.charge(encoded.bytes().size());
+    const Accepted accepted = submit_run(serial, first, encoded);
+    for (std::size_t i = 0; i < accepted.count; ++i, ++pending.component_request) {
+        pending.has_parts = !changes[i].parts.empty();
+        pending.command = encoded.at(i);
+        requests_.add(serial + i, pending);
+    }
+    if (accepted.error) context_.failed(serial + accepted.count, change.end(), *accepted.error);
 }
 
 void Proposer::go_on_with_changes() {
@@ -196,9 +214,10 @@ void Proposer::go_on_with_changes() {
         WaitingChange next = std::move(changes_.front());
         changes_.pop_front();
         if (too_late) {
-            context_.failed(next.change.request, check_can_commit().value_or(no_leader()));
+            context_.failed(next.change.request, next.change.end(),
+                            check_can_commit().value_or(no_leader()));
         } else {
-            context_.requests.open(next.change.request, Wait::commit);
+            context_.requests.open(next.change.request, next.change.end(), Wait::commit);
             change_registry(next.change, next.deadline, true);
         }
     }

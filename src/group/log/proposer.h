@@ -19,6 +19,7 @@
 #include "consensus/ordered_bytes.h"
 #include "group/core/staged_copy.h"
 #include "group/log/appender.h"
+#include "group/log/forwarder.h"
 #include "group/log/requests.h"
 #include "group/membership/quorum_watch.h"
 
@@ -56,9 +57,9 @@ public:
     /// Returns the time before which no queued request should expire. Sources start one after the
     /// other, so each start gives the requests behind it a new timeout.
     Nanos earliest_timeout() const { return source_started_at_ + request_timeout; }
-    /// Proposes a registry change. If this member is still joining for the first time, or no leader
-    /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
-    /// short, and most components would only retry. `deadline` is as for ask().
+    /// Proposes a run of registry changes. If this member is still joining for the first time, or
+    /// no leader accepts commands at the moment, the change is queued instead of failed: the wait
+    /// is usually short, and most components would only retry. `deadline` is as for ask().
     void change_registry(io::SendTransaction& change, base::Nanos deadline = base::never);
     /// Proposes the ordered message or registry change `again.of` again. The retry reuses the
     /// original request id, so the command is applied at most once. The outcome is reported under
@@ -131,8 +132,7 @@ private:
                                  consensus::Command& command);
     std::optional<Error> submit(RequestId serial, PendingRequest pending,
                                 consensus::Command& command, Payload bytes);
-    Accepted submit_run(RequestId serial, const consensus::Command& first,
-                        base::PayloadList run);
+    Accepted submit_run(RequestId serial, const consensus::Command& first, base::PayloadList run);
     bool is_full() const { return requests_.size() >= context_.options.member.mailbox_commands; }
     Error too_many_pending() const;
     Error refuse_for_level(std::uint16_t level, bool is_retry) const;

@@ -80,9 +80,9 @@ void RaftDriver::process_output() {
         // Convert this loop iteration's remaining budget (`may_apply_`) into bytes of committed
         // entries. A byte costs 1 if its entry continues a run, and `cost_outside_runs`
         // otherwise. The next entries are not known yet, so assume that they are like the last one.
-        const std::size_t slice = was_in_run_
-                                      ? std::min(may_apply_, slice_of_runs * context_.options.applied_a_turn)
-                                      : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
+        const std::size_t slice =
+            was_in_run_ ? std::min(may_apply_, slice_of_runs * context_.options.applied_a_turn)
+                        : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
         is_delayed_ = steps_.delays_apply && steps_.delays_apply();
         raft::Output output = group_.raft->take_output(context_.time, std::move(used_output_),
                                                        is_delayed_ ? 0 : slice);
@@ -312,8 +312,7 @@ void Writes::add(raft::Output& output) {
         return;
     }
     if (persists) {
-        const raft::Index applied_index =
-            raft.handed_out() - output.committed.size();
+        const raft::Index applied_index = raft.handed_out() - output.committed.size();
         stored_applied_ = std::max(stored_applied_, applied_index);
         const std::uint16_t level = level_of(output);
         context_.write({.hard_state = output.hard_state,

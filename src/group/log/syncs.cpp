@@ -68,7 +68,8 @@ void Syncs::query() {
     // Schedule a repeat of the query, in case it or its reply is lost, or the leader fails.
     ask_again_at_ = now + 2 * context_.timing().heartbeat;
     if (group_.leads()) return asked(context_.self, round_);
-    if (group_.leader()) sender_.send_to(group_.leader(), wire::Sync{round_});
+    if (!group_.leader()) return;
+    sender_.send_to(group_.leader(), wire::Sync{round_, group_.raft->confirmation(context_.time)});
 }
 
 /// The leader's reply to query number `round` covers every request that arrived before that query
@@ -95,9 +96,10 @@ bool Syncs::applied(std::uint64_t index) {
 
 // ---- the leader's side ----
 
-void Syncs::asked(MemberId member, std::uint64_t round) {
+void Syncs::asked(MemberId member, std::uint64_t round, const raft::HeldEntry& confirmation) {
     const std::uint64_t read = ++last_read_;
-    if (group_.raft->read(context_.time, read).ok()) reads_[read] = {member, round};
+    if (group_.raft->read(context_.time, read, member, confirmation).ok())
+        reads_[read] = {member, round};
 }
 
 void Syncs::answer(const raft::Output& output) {

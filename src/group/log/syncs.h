@@ -58,7 +58,7 @@ public:
     // ---- the leader's side ----
     /// Starts a Raft read for `member`'s query `round`, which confirms the leadership with a
     /// quorum. If the read fails, the member retries.
-    void asked(MemberId member, std::uint64_t round);
+    void asked(MemberId member, std::uint64_t round, const raft::HeldEntry& confirmation = {});
     /// Replies to the queries whose reads are ready in `output`, and drops those that failed.
     void answer(const raft::Output& output);
 

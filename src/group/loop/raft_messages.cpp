@@ -11,7 +11,8 @@ namespace {
 bool is_awaited_by_commit(const raft::Outgoing& outgoing, raft::Index last_index) {
     const auto* append = std::get_if<raft::Append>(&outgoing.message);
     if (append != nullptr)
-        return !append->entries.empty() && append->prev_index + append->entries.size() == last_index;
+        return !append->entries.empty() &&
+               append->prev_index + append->entries.size() == last_index;
     return std::holds_alternative<raft::AppendReply>(outgoing.message);
 }
 
@@ -57,6 +58,7 @@ void GroupLoop::Impl::receive_raft(const wire::Header& from, const wire::RaftFra
 
 /// Consecutive Appends with the same entries are encoded only once, unless they are flat.
 void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
+    if (messages.empty()) return;
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
     bool built_with_tick = false;

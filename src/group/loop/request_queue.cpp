@@ -18,6 +18,7 @@ RequestId request_of(const io::Command& command) {
 
 /// Returns the number after that of the command's last request.
 RequestId end_of(const io::Command& command) {
+    if (const auto* changes = std::get_if<io::SendTransaction>(&command)) return changes->end();
     const auto* run = std::get_if<io::SendOrdered>(&command);
     return run != nullptr ? run->end() : request_of(command) + 1;
 }

@@ -24,7 +24,10 @@ void LockRevoker::note_identities(const io::SendTransaction& change) {
         const auto* create = std::get_if<registry::Create>(&part);
         return create != nullptr && create->lifetime == registry::Lifetime::lock;
     };
-    if (change.identities.empty() || std::ranges::none_of(change.parts, creates_lock)) return;
+    const auto locks = [&](const auto& parts) { return std::ranges::any_of(parts, creates_lock); };
+    if (change.identities.empty() ||
+        (!locks(change.parts) && std::ranges::none_of(change.following, locks)))
+        return;
     for (const std::string& identity : change.identities) {
         std::erase(identities_, identity);
         if (identities_.size() == consensus::max_identities) identities_.erase(identities_.begin());

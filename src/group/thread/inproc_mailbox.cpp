@@ -301,7 +301,7 @@ void InprocMailbox::finish(std::uint64_t lost) {
     published_.replication().end_sync();
     GroupStatus gone;
     gone.id = published_.status()->id;
-    published_.set_status(std::move(gone));
+    published_.set_status(gone);
     if (lost > 0) post(EventsLost{lost});
     batch_.emplace_back(Left{});
     flush();

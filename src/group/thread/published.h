@@ -237,10 +237,10 @@ public:
         std::lock_guard lock(mutex_);
         return {status_, lease_until()};
     }
-    void set_status(GroupStatus status) {
+    void set_status(const GroupStatus& status) {
         // Built and freed outside of the lock: a reader that is preempted in it must not hold up
         // the worker for longer than a pointer takes.
-        auto fresh = std::make_shared<const GroupStatus>(std::move(status));
+        std::shared_ptr<const GroupStatus> fresh = copy_of(status);
         {
             // Both under the lock, so that no query returns an older state than a previous one.
             std::lock_guard lock(mutex_);
@@ -248,7 +248,10 @@ public:
                             fresh->epoch, fresh->term, lease_until()});
             status_.swap(fresh);
         }
-        retired_.add(std::move(fresh));
+        // A member that is outside its group keeps no spare.
+        if (!status.members.empty()) spare_status_.swap(fresh);
+        if (status.members.empty() && spare_status_) retired_.add(std::move(spare_status_));
+        if (fresh) retired_.add(std::move(fresh));
     }
 
     /// How full the mailbox is.
@@ -286,6 +289,16 @@ public:
 
 private:
     /// Reports the guarded nodes that `tree` lacks. Checks them all only if their list is new.
+    /// Overwrites `spare_status_` if no reader holds it, which saves an allocation for each name
+    /// and property of each member.
+    std::shared_ptr<const GroupStatus> copy_of(const GroupStatus& status) {
+        if (spare_status_.use_count() != 1) return std::make_shared<GroupStatus>(status);
+        // Releasing the first reference synchronizes with the last reader, unlike use_count().
+        auto spare = std::const_pointer_cast<GroupStatus>(spare_status_);
+        spare_status_.reset();
+        *spare = status;
+        return spare;
+    }
     void check_guarded(const registry::Tree& former, const registry::Tree& tree) {
         const auto check = [this, &tree](std::uint64_t position) {
             const GuardedNode& each = guarded_.now()[static_cast<std::size_t>(position)];
@@ -325,7 +338,8 @@ private:
     std::atomic<bool> news_{false};
     std::atomic<bool> look_later_{false};
     mutable io::Mutex mutex_;
-    std::shared_ptr<const GroupStatus> status_ = std::make_shared<const GroupStatus>();
+    std::shared_ptr<const GroupStatus> status_ = std::make_shared<GroupStatus>();
+    std::shared_ptr<const GroupStatus> spare_status_;  ///< the previous status, for copy_of()
     std::shared_ptr<const std::vector<ElectionRecord>> elections_ =
         std::make_shared<const std::vector<ElectionRecord>>();
     mutable io::Mutex metrics_mutex_;

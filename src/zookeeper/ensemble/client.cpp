@@ -187,7 +187,7 @@ void Client::confirmed(base::Nanos asked_at) {
 void Client::show_quorum(bool quorum) {
     GroupStatus status = *front_.published.status();
     status.quorum = quorum;
-    front_.published.set_status(std::move(status));
+    front_.published.set_status(status);
 }
 
 void Client::wake_watchers() {

@@ -46,7 +46,7 @@ public:
                   .report_outcome = [this](const RequestDone& done) { arrive(done); }})) {
         GroupStatus status;
         status.id = ensemble::random_id();
-        published_.set_status(std::move(status));
+        published_.set_status(status);
     }
     ~Impl() {
         if (in_child()) io::leave_to_parent(std::move(client_));
