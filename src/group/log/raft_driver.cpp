@@ -181,10 +181,18 @@ bool RaftDriver::may_trim() const {
     const std::size_t sessions = group_.roster().size() + group_.machine->clients().size();
     const std::size_t due =
         std::min(limits.trim_after_bytes + sessions * bytes_per_session, limits.after_bytes / 4);
-    return applied_bytes_ >= due && !context_.options.spec.durable &&
-           group_.raft->held_by_all() > std::midpoint(compacted_index_, applied_index_) &&
-           evicted_at_ < group_.raft->log().first_index() &&
-           group_.machine->deployed() >= context_.options.spec.size;
+    if (applied_bytes_ < due || context_.options.spec.durable) return false;
+    const Raft& raft = *group_.raft;
+    // A newcomer enters the configuration only after its Join is applied, and held_by_all() counts
+    // it only after the next commit. A snapshot in between would skip its first messages.
+    const auto is_configured = [&raft](const MemberRecord& member) {
+        return raft.configuration().contains(member.id);
+    };
+    return raft.held_by_all() > std::midpoint(compacted_index_, applied_index_) &&
+           raft.held_by_all() >= raft.configuration_index() &&
+           evicted_at_ < raft.log().first_index() &&
+           group_.machine->deployed() >= context_.options.spec.size &&
+           std::ranges::all_of(group_.roster(), is_configured);
 }
 
 void RaftDriver::compact_log() {
