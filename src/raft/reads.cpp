@@ -31,6 +31,8 @@ Result<> Raft::read(Moment now, std::uint64_t read, MemberId from, const HeldEnt
         confirmation.checksum == log_.checksum_at(confirmation.index) &&
         is_quorum(configuration(), confirms)) {
         reads_ready_.push_back({read, commit_index_});
+        // The follower waits until it has applied that index, and no round will announce it.
+        leading_.notices.release(now.monotonic, commit_index_);
         return Done{};
     }
     // A request that was sent at this very moment may have been sent before the read was asked for.
