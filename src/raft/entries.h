@@ -46,7 +46,7 @@ struct Run {
             term,         index + position, kind, checksum_at(position), data.part(position, count),
             configuration};
     }
-    /// These two are as in Entry.
+    /// These two return the same as Entry::withheld() and Entry::token() for each entry.
     bool withheld() const { return kind == EntryKind::application && data.bytes().size() == 0; }
     std::uint32_t token() const {
         return kind == EntryKind::noop ? token_in_noop(data.bytes()) : 0;

@@ -29,7 +29,7 @@ public:
     bool is_forked_at(Index index, Term term, std::uint32_t checksum) const;
     /// Records the leader's checksum for `index`, unless one is known. Keeps only the latest.
     void adopt_checksum(Index index, std::uint32_t checksum);
-    Entry at(Index index) const;  ///< must be held
+    Entry at(Index index) const;  ///< Returns a copy of the entry, which must be held.
     /// … or one behind the last.
     Entries::const_iterator find(Index index) const;
     /// Returns the size of the data of the entries after `before` up to `last`, which are held.

@@ -148,9 +148,9 @@ public:
     /// A message of this incarnation for this member. `from` need not be in the configuration.
     void receive(Moment now, MemberId from, const Message& message);
     /// Appends the commands as one run (leader only), and returns the index of the last entry. It
-    /// appends only those that begin below max_uncommitted_bytes. Of an `application` entry,
-    /// witnesses keep term and index alone; it must not be empty.
-    /// Errors: not_leader; would_block if no command fits, or while leadership is handed on.
+    /// appends only those that begin below max_uncommitted_bytes. An `application` entry must
+    /// not be empty, and witnesses store only its term and index.
+    /// Errors: not_leader; would_block if no command fits, or during a leadership transfer.
     Result<Index> propose(Moment now, base::PayloadList commands,
                           EntryKind kind = EntryKind::command);
     /// Asks for a linearizable read (section 6.4; leader only); `read` is the caller's name for it.

@@ -288,7 +288,6 @@ public:
     }
 
 private:
-    /// Reports the guarded nodes that `tree` lacks. Checks them all only if their list is new.
     /// Overwrites `spare_status_` if no reader holds it, which saves an allocation for each name
     /// and property of each member.
     std::shared_ptr<const GroupStatus> copy_of(const GroupStatus& status) {
@@ -299,6 +298,7 @@ private:
         *spare = status;
         return spare;
     }
+    /// Reports the guarded nodes that `tree` lacks. Checks them all only if their list is new.
     void check_guarded(const registry::Tree& former, const registry::Tree& tree) {
         const auto check = [this, &tree](std::uint64_t position) {
             const GuardedNode& each = guarded_.now()[static_cast<std::size_t>(position)];
