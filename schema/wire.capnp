@@ -388,8 +388,10 @@ struct FlatRun {
   term @0 :UInt64;
   checksum @1 :UInt32;          # of the first entry; unless it is 0, the others count up from it
   count @2 :UInt32;             # the number of entries
-  bytes @3 :UInt32;             # the size of their data
+  bytes @3 :UInt32;             # the size of their data as it is stored
   isApplication @4 :Bool;       # the entries are Entry.application, and otherwise Entry.command
+  headBytes @5 :UInt8;          # these two are base::CommonHead
+  counterAt @6 :UInt8;
 }
 
 # The entries of an Append, with each ballot (Log.CastVote) reduced to six bytes. The receiver

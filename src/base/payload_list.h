@@ -1,11 +1,11 @@
-// A list of byte strings that are adjacent in one buffer. Copying or slicing a list takes constant
-// time, and shares the buffer.
+// A list of byte strings in one buffer, which copies of the list share.
 //
 //   PayloadList::Builder builder(count, bytes);
 //   for (…) builder.add(encode_into(builder.end()));
 //   const PayloadList list = std::move(builder).finish();
 //
-// A list is immutable, so different threads may use lists that share a buffer.
+// The elements may begin with a common head, which only the first one stores. A list is immutable,
+// so different threads may use lists that share a buffer.
 #pragma once
 
 #include <cstddef>
@@ -27,58 +27,81 @@ inline void set_view(Payload& payload, std::string_view view) {
     payload = Payload(view, std::move(const_cast<std::shared_ptr<const void>&>(payload.owner())));
 }
 
-/// Has at least one element. Only the element of a list of one may be empty.
+/// All elements of a list begin with the same `bytes`, except that the little-endian 64-bit number
+/// at the offset `counter_at` rises by one from each element to the next.
+struct CommonHead {
+    std::uint8_t bytes = 0;  ///< 0 if there is no common head
+    std::uint8_t counter_at = 0;
+    bool operator==(const CommonHead&) const = default;
+};
+
+/// Has at least one element. Only the element of a list of one may be stored in 0 bytes.
 class PayloadList {
 public:
     class Builder;
     static constexpr std::size_t start_bytes = sizeof(std::uint32_t);
 
     PayloadList() = default;
-    PayloadList(Payload only) : bytes_(std::move(only)) {}
-    /// Returns the list with these bytes() and starts(), or nullopt if an element would be empty or
-    /// exceed `bytes`. The owner of `bytes` must keep `starts` alive too.
-    static std::optional<PayloadList> from(Payload bytes, std::string_view starts);
+    PayloadList(Payload only) : stored_(std::move(only)) {}
+    /// Returns the list with these stored(), starts() and head(), or nullopt if they contradict
+    /// each other. The owner of `stored` must keep `starts` alive too.
+    static std::optional<PayloadList> from(Payload stored, std::string_view starts,
+                                           CommonHead head = {});
 
     std::size_t count() const { return count_; }
-    /// Returns all elements as one string.
-    const Payload& bytes() const { return bytes_; }
-    /// Returns the offset of each element from an arbitrary origin, as a little-endian number of
-    /// `start_bytes`. The result is empty for a list of one.
-    std::string_view starts() const { return {starts_, count_ > 1 ? count_ * start_bytes : 0}; }
-
-    /// Returns the size of the first `count` elements.
-    std::size_t bytes_before(std::size_t count) const {
-        if (count == 0 || count == count_) return count == 0 ? 0 : bytes_.size();
-        return start_of(count) - start_of(0);
+    /// Returns the size of all elements, or of `count` elements from `position` on.
+    std::size_t bytes() const { return stored_.size() + (count() - 1) * head_.bytes; }
+    std::size_t bytes(std::size_t position, std::size_t count) const {
+        const std::size_t omitted_heads = position == 0 && count > 0 ? count - 1 : count;
+        return stored_view(position, count).size() + omitted_heads * head_.bytes;
     }
-    /// Returns `count` elements from `position` on as one string.
-    std::string_view view(std::size_t position, std::size_t count = 1) const {
-        const std::size_t begin = bytes_before(position);
-        return {bytes_.view().data() + begin, bytes_before(position + count) - begin};
-    }
-    Payload at(std::size_t position) const { return {view(position), bytes_.owner()}; }
-    /// Returns `count` elements from `position` on. `count` must not be 0.
+    /// These two share the buffer, unless the first element of the result lacks its head there.
+    /// They then copy. `count` must not be 0.
+    Payload at(std::size_t position) const { return part(position, 1).stored_; }
     PayloadList part(std::size_t position, std::size_t count) const {
-        return {{view(position, count), bytes_.owner()},
+        if (position > 0 && head_.bytes > 0) return copy_with_head(position, count);
+        return {{stored_view(position, count), stored_.owner()},
                 count > 1 ? starts_ + position * start_bytes : nullptr,
-                count};
+                count,
+                head_};
     }
+
+    // ---- the representation ----
+    /// Returns the elements as one string, in which all but the first lack the common head.
+    const Payload& stored() const { return stored_; }
+    std::string_view stored_view(std::size_t position, std::size_t count = 1) const {
+        const std::size_t begin = offset_of(position);
+        return {stored_.view().data() + begin, offset_of(position + count) - begin};
+    }
+    /// Returns the offset of each stored element from an arbitrary origin, as a little-endian
+    /// number of `start_bytes`. A list of one has no offsets, and no common head.
+    std::string_view starts() const { return {starts_, count_ > 1 ? count_ * start_bytes : 0}; }
+    CommonHead head() const { return head_; }
 
 private:
-    PayloadList(Payload bytes, const char* starts, std::size_t count)
-        : bytes_(std::move(bytes)), starts_(starts), count_(count) {}
+    PayloadList(Payload stored, const char* starts, std::size_t count, CommonHead head)
+        : stored_(std::move(stored)),
+          starts_(starts),
+          count_(static_cast<std::uint32_t>(count)),
+          head_(count > 1 ? head : CommonHead{}) {}
     std::uint32_t start_of(std::size_t position) const {
         return load_le32(starts_ + position * start_bytes);
     }
+    std::size_t offset_of(std::size_t position) const {
+        if (position == 0) return 0;
+        return position == count_ ? stored_.size() : start_of(position) - start_of(0);
+    }
+    PayloadList copy_with_head(std::size_t position, std::size_t count) const;
 
-    Payload bytes_;
+    Payload stored_;
     const char* starts_ = nullptr;  ///< read only if there are several elements
-    std::size_t count_ = 1;
+    std::uint32_t count_ = 1;
+    CommonHead head_;
 };
 
 class PayloadList::Builder {
 public:
-    /// Reserves one buffer for up to `count` elements of up to `bytes` in total.
+    /// Reserves one buffer for up to `count` elements that store up to `bytes` in total.
     Builder(std::size_t count, std::size_t bytes);
 
     /// Returns where the caller writes the next element. The first one is aligned to 8 bytes.
@@ -90,8 +113,11 @@ public:
         ++count_;
         used_ += bytes;
     }
-    /// At least one element must have been added.
-    PayloadList finish() && { return {{{first_, used_}, std::move(buffer_)}, starts_, count_}; }
+    std::size_t count() const { return count_; }
+    /// At least one element must have been added. All but the first were written without `head`.
+    PayloadList finish(CommonHead head = {}) && {
+        return {{{first_, used_}, std::move(buffer_)}, starts_, count_, head};
+    }
 
 private:
     std::shared_ptr<std::uint64_t[]> buffer_;

@@ -1,6 +1,7 @@
 #include "consensus/ordered_bytes.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "base/check.h"
@@ -37,7 +38,7 @@ enum HeadOffset : std::uint8_t {
     at_marks = at_settled_below + 8,
     at_data = at_marks + 8,
 };
-static_assert(at_data + 8 == ordered_head_bytes);
+static_assert(head_of_run == base::CommonHead{at_data, at_request});
 constexpr Word again_bit = 1;
 constexpr Word as_leader_bit = 2;
 constexpr Word for_machine_bit = 4;
@@ -46,15 +47,15 @@ constexpr unsigned stamp_shift = 16;
 constexpr Word known_marks =
     again_bit | as_leader_bit | for_machine_bit | provisional_bit | ~Word{0} << stamp_shift;
 
-/// Returns the data of an encoded message, or nullopt unless its header's pointer describes exactly
-/// the rest of `text`.
-std::optional<std::string_view> ordered_data_in(std::string_view text) {
-    if (text.size() < ordered_head_bytes) return std::nullopt;
-    const Word pointer = base::load_le64(text.data() + at_data);
-    const std::size_t bytes = pointer >> 35;
-    if (pointer != pointer_to_bytes(bytes) || text.size() != ordered_size(bytes))
+/// Returns the data of an encoded message from `rest`, which begins with its list pointer. Returns
+/// nullopt unless the pointer describes exactly the remaining bytes.
+std::optional<std::string_view> ordered_data_in(std::string_view rest) {
+    if (rest.size() < sizeof(Word)) return std::nullopt;
+    const std::string_view data = data_behind_pointer(rest);
+    if (base::load_le64(rest.data()) != pointer_to_bytes(data.size()) ||
+        at_data + rest.size() != ordered_size(data.size()))
         return std::nullopt;
-    return std::string_view(text.data() + ordered_head_bytes, bytes);
+    return data;
 }
 
 /// Returns whether to_bytes() writes the header at `head` for a message with a sender.
@@ -68,27 +69,19 @@ bool is_ordered_head(const char* head) {
 
 /// Returns the data of `text` if that is an encoded message as to_bytes() writes it.
 std::optional<std::string_view> data_of_first(std::string_view text) {
-    const std::optional<std::string_view> data = ordered_data_in(text);
-    return data && is_ordered_head(text.data()) ? data : std::nullopt;
+    if (text.size() < ordered_head_bytes || !is_ordered_head(text.data())) return std::nullopt;
+    return ordered_data_in(text.substr(at_data));
 }
 
-/// Returns the data of `next` if that continues the run whose first message has `first_data`, the
-/// result of data_of_first(), at `position`.
+/// Returns the data in `rest` if that is the rest of a valid message with the header of the run's
+/// first message. `first_data` is the result of data_of_first() for that one.
 inline std::optional<std::string_view> data_of_following(std::string_view first_data,
-                                                         std::string_view next,
-                                                         std::size_t position) {
+                                                         std::string_view rest) {
     const char* const head = first_data.data() - ordered_head_bytes;
-    const std::optional<std::string_view> data = ordered_data_in(next);
-    if (!data) return std::nullopt;
-    const Word request = base::load_le64(next.data() + at_request);
-    Word difference = (request - position) ^ base::load_le64(head + at_request);
-    for (std::size_t at = 0; at < at_data; at += sizeof(Word)) {
-        if (at != at_request)
-            difference |= base::load_le64(next.data() + at) ^ base::load_le64(head + at);
-    }
-    if (difference != 0 || request < position) return std::nullopt;
     const bool for_machine = (base::load_le64(head + at_marks) & for_machine_bit) != 0;
-    if (for_machine && !AddressedCommand::share_machine(first_data, *data)) return std::nullopt;
+    const std::optional<std::string_view> data = ordered_data_in(rest);
+    if (data && for_machine && !AddressedCommand::share_machine(first_data, *data))
+        return std::nullopt;
     return data;
 }
 
@@ -112,7 +105,7 @@ void write_ordered_head(const OrderedMessage& message, char* at) {
 Payload to_bytes(const OrderedMessage& message) {
     RunEncoder encoder(message, 1, ordered_size(message.data.size()));
     encoder.add(message.data.view());
-    return std::move(encoder).finish().bytes();
+    return std::move(encoder).finish().stored();
 }
 
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
@@ -135,50 +128,51 @@ bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
 
 bool continues_run(std::string_view first, std::string_view next, std::size_t position) {
     const std::optional<std::string_view> first_data = data_of_first(first);
-    return first_data && data_of_following(*first_data, next, position);
+    if (!first_data || next.size() < ordered_head_bytes) return false;
+    const Word request = base::load_le64(next.data() + at_request);
+    const auto have_same = [&](std::size_t from, std::size_t end) {
+        return std::memcmp(first.data() + from, next.data() + from, end - from) == 0;
+    };
+    return request >= position &&
+           request - position == base::load_le64(first.data() + at_request) &&
+           have_same(0, at_request) && have_same(at_sent_ns, at_data) &&
+           data_of_following(*first_data, next.substr(at_data));
 }
 
-std::size_t encoded_bytes_of(std::string_view run, std::size_t count) {
-    std::size_t bytes = 0;
-    for (; count > 0; --count) bytes += ordered_size(data_of(run.substr(bytes)).size());
-    return bytes;
-}
-
-RunTail::RunTail(const base::PayloadList& commands, std::size_t first) {
-    const std::size_t following = commands.count() - first - 1;
-    const auto first_data = following > 0 ? data_of_first(commands.view(first)) : std::nullopt;
-    if (!first_data) return;
-    std::size_t count = 0;
+RunTail::RunTail(const base::PayloadList& commands) {
+    if (commands.head() != head_of_run) return;
+    const std::string_view first = commands.stored_view(0);
+    const std::optional<std::string_view> first_data = data_of_first(first);
+    const std::size_t count = commands.count() - 1;
+    if (!first_data || base::load_le64(first.data() + at_request) > ~Word{0} - count) return;
     std::size_t data_bytes = 0;
-    for (; count < following; ++count) {
-        const auto data =
-            data_of_following(*first_data, commands.view(first + count + 1), count + 1);
-        if (!data) break;
+    for (std::size_t i = 1; i <= count; ++i) {
+        const auto data = data_of_following(*first_data, commands.stored_view(i));
+        if (!data) return;
         data_bytes += data->size();
     }
-    bytes_ = commands.view(first + 1, count);
+    bytes_ = commands.stored_view(1, count);
     count_ = count;
     data_bytes_ = data_bytes;
 }
 
 RunEncoder::RunEncoder(const OrderedMessage& first, std::size_t count, std::size_t bytes)
-    : request_(first.request), builder_(count, bytes), bytes_left_(bytes), messages_left_(count) {
-    write_ordered_head(first, head_.data());
+    : builder_(count, bytes - (count - 1) * at_data), bytes_left_(bytes), messages_left_(count) {
+    write_ordered_head(first, builder_.end());
 }
 
 void RunEncoder::add(std::string_view data) {
     const std::size_t bytes = ordered_size(data.size());
-    QUORATE_CHECK(messages_left_ > 0 && bytes <= bytes_left_,
+    QUORATE_CHECK(messages_left_ > 0 && bytes + (messages_left_ - 1) * at_data <= bytes_left_,
                   "a run's messages must fit into the size that was announced");
     --messages_left_;
     bytes_left_ -= bytes;
-    char* const at = builder_.end();
-    base::store_le64(at + bytes - sizeof(Word), 0);  // the padding after the data
-    std::memcpy(at, head_.data(), ordered_head_bytes);
-    base::store_le64(at + at_request, request_++);
-    base::store_le64(at + at_data, pointer_to_bytes(data.size()));
-    std::ranges::copy(data, at + ordered_head_bytes);
-    builder_.add(bytes);
+    const std::size_t head = builder_.count() == 0 ? std::size_t{at_data} : 0;
+    char* const rest = builder_.end() + head;
+    base::store_le64(rest + bytes - ordered_head_bytes, 0);  // the padding after the data
+    base::store_le64(rest, pointer_to_bytes(data.size()));
+    std::ranges::copy(data, rest + sizeof(Word));
+    builder_.add(head + bytes - at_data);
 }
 
 }  // namespace quorate::consensus

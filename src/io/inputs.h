@@ -63,8 +63,17 @@ struct Inputs {
 
     /// Appends `command`, or adds it to the run at the end of `commands`.
     void add(Command&& command) {
-        if (!extends<SendOrdered>(command) && !extends<SendTransaction>(command))
+        if (auto* const message = std::get_if<SendOrdered>(&command))
+            return add(std::move(*message));
+        auto* const next = std::get_if<SendTransaction>(&command);
+        auto* const run =
+            commands.empty() ? nullptr : std::get_if<SendTransaction>(&commands.back());
+        if (next == nullptr || run == nullptr || !extend_run(*run, *next))
             commands.push_back(std::move(command));
+    }
+    void add(SendOrdered&& message) {
+        auto* const run = commands.empty() ? nullptr : std::get_if<SendOrdered>(&commands.back());
+        if (run == nullptr || !extend_run(*run, message)) commands.emplace_back(std::move(message));
     }
     bool empty() const {
         return written.empty() && arrived.empty() && commands.empty() && clients.empty();
@@ -74,14 +83,6 @@ struct Inputs {
         arrived.clear();
         commands.clear();
         clients.clear();
-    }
-
-private:
-    template <class Request>
-    bool extends(Command& command) {
-        auto* const next = std::get_if<Request>(&command);
-        auto* const run = commands.empty() ? nullptr : std::get_if<Request>(&commands.back());
-        return next != nullptr && run != nullptr && extend_run(*run, *next);
     }
 };
 

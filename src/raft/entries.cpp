@@ -34,7 +34,7 @@ Entries::const_iterator Entries::find(std::size_t position) const {
 
 std::size_t Entries::data_bytes() const {
     std::size_t bytes = 0;
-    for (const Run& run : runs_) bytes += run.data.bytes().size();
+    for (const Run& run : runs_) bytes += run.data.bytes();
     return bytes;
 }
 
@@ -42,7 +42,7 @@ std::size_t Entries::data_bytes(std::size_t position, std::size_t count) const {
     std::size_t bytes = 0;
     for (const_iterator next = find(position); count > 0;) {
         const std::size_t taken = std::min(count, next.run().size() - next.offset());
-        bytes += next.run().data.view(next.offset(), taken).size();
+        bytes += next.run().data.bytes(next.offset(), taken);
         count -= taken;
         next.skip(taken);
     }

@@ -8,6 +8,8 @@
 //   for (const Entry& entry : entries) …        // creates each Entry
 //   for (const Run& run : entries.runs()) …     // creates nothing
 //
+// An Entry may be a copy, so a view of its data is valid only while the Entry exists.
+//
 // A sequence is not thread-safe, but different threads may use sequences that share entries.
 #pragma once
 
@@ -47,9 +49,9 @@ struct Run {
             configuration};
     }
     /// These two return the same as Entry::withheld() and Entry::token() for each entry.
-    bool withheld() const { return kind == EntryKind::application && data.bytes().size() == 0; }
+    bool withheld() const { return kind == EntryKind::application && data.bytes() == 0; }
     std::uint32_t token() const {
-        return kind == EntryKind::noop ? token_in_noop(data.bytes()) : 0;
+        return kind == EntryKind::noop ? token_in_noop(data.stored()) : 0;
     }
 };
 
@@ -81,7 +83,7 @@ public:
         /// These read the entry without creating it. offset() is its position in run().
         const Run& run() const { return *run_; }
         std::size_t offset() const { return offset_; }
-        std::size_t data_bytes() const { return run_->data.view(offset_).size(); }
+        std::size_t data_bytes() const { return run_->data.bytes(offset_, 1); }
 
         const_iterator& operator++() { return skip(1); }
         /// Advances by `count` entries, at most to the end of run().

@@ -41,7 +41,7 @@ void mix(std::uint64_t& sum, std::string_view bytes) {
 std::uint32_t Raft::next_checksum(const Run& run) const {
     if (run.kind == EntryKind::noop) return 0;
     std::uint64_t sum = log_.checksum_at(log_.last_index());
-    mix(sum, run.data.bytes().view());
+    mix(sum, run.data.stored().view());
     if (run.size() > 1) mix(sum, run.data.starts());
     if (const Configuration* changed = run.configuration.get()) {
         for (const MemberId id : changed->everyone()) mix(sum, id.high ^ id.low);

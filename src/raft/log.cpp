@@ -94,7 +94,7 @@ Entries Log::slice(Index from, std::size_t max_entries, std::size_t max_bytes) c
     for (auto next = find(from); count < most;) {
         const base::PayloadList& data = next.run().data;
         const std::size_t taken = std::min(most - count, data.count() - next.offset());
-        bytes += data.view(next.offset(), taken).size();
+        bytes += data.bytes(next.offset(), taken);
         if (bytes > max_bytes) break;
         count += taken;
         next.skip(taken);

@@ -83,9 +83,9 @@ void Raft::receive(Moment now, MemberId from, const Message& message) {
 }
 
 Result<Index> Raft::propose(Moment now, base::PayloadList commands, EntryKind kind) {
-    QUORATE_CHECK(kind == EntryKind::command ||
-                      (kind == EntryKind::application && commands.bytes().size() > 0),
-                  "only commands and non-empty application data can be proposed");
+    QUORATE_CHECK(
+        kind == EntryKind::command || (kind == EntryKind::application && commands.bytes() > 0),
+        "only commands and non-empty application data can be proposed");
     if (role_ != Role::leader) {
         return Error{ErrorCode::not_leader,
                      "this member is not the leader: send the command to the leader"};
@@ -101,7 +101,7 @@ Result<Index> Raft::propose(Moment now, base::PayloadList commands, EntryKind ki
     }
     const std::size_t room = options_.max_uncommitted_bytes - leading_.uncommitted_bytes;
     std::size_t count = commands.count();
-    while (counted_bytes(count - 1, commands.bytes_before(count - 1)) >= room) --count;
+    while (counted_bytes(count - 1, commands.bytes(0, count - 1)) >= room) --count;
     if (count < commands.count()) commands = commands.part(0, count);
     leading_.notices.note_proposal(now.monotonic);
     append_own(kind, std::move(commands), nullptr);
@@ -113,7 +113,7 @@ void Raft::append_own(EntryKind kind, base::PayloadList data,
                       std::shared_ptr<const Configuration> changed) {
     Run run{hard_state_.term, log_.last_index() + 1, kind, 0, std::move(data), std::move(changed)};
     run.checksum = next_checksum(run);
-    leading_.uncommitted_bytes += counted_bytes(run.size(), run.data.bytes().size());
+    leading_.uncommitted_bytes += counted_bytes(run.size(), run.data.bytes());
     // Followers must react to votes, timed actions and membership changes at once.
     if (kind != EntryKind::application) leading_.notices.interrupt(run.last_index());
     log_.append(std::move(run));

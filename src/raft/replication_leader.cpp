@@ -16,9 +16,10 @@ namespace {
 Entries without_application_data(const Entries& entries) {
     Entries without;
     without.reserve(entries.size());
-    for (Entry entry : entries) {
-        if (entry.kind == EntryKind::application) entry.data = {};
-        without.push_back(std::move(entry));
+    for (const Run& run : entries.runs()) {
+        if (run.kind != EntryKind::application) without.append(run);
+        for (std::size_t i = 0; run.kind == EntryKind::application && i < run.size(); ++i)
+            without.append(Run{run.term, run.index + i, run.kind, run.checksum_at(i), {}, nullptr});
     }
     return without;
 }

@@ -36,9 +36,9 @@ class PartWriter {
 public:
     /// Writes everything before the runs, and leaves `run_bytes` for those.
     PartWriter(std::string_view root, std::string_view body, std::string_view group,
-               std::size_t run_bytes)
-        : size_(prefix_bytes + root.size() + body.size() + padded_size(1 + group.size()) +
-                run_bytes),
+               std::string_view tick = {}, std::size_t run_bytes = 0)
+        : size_(prefix_bytes + root.size() + body.size() + padded_size(2 + group.size()) +
+                tick.size() + run_bytes),
           buffer_(base::shared_array_for_overwrite<std::uint64_t>(consensus::words_for(size_))),
           end_(reinterpret_cast<char*>(buffer_.get())) {
         char* const sizes = end_ + common_prefix_bytes;
@@ -47,9 +47,11 @@ public:
         sizes[1] = static_cast<char>(consensus::words_for(body.size()));
         put(root);
         put(body);
-        char* const name = reserve(1 + group.size());
-        name[0] = static_cast<char>(group.size());
-        group.copy(name + 1, group.size());
+        char* const lengths = reserve(2 + group.size());
+        lengths[0] = static_cast<char>(consensus::words_for(tick.size()));
+        lengths[1] = static_cast<char>(group.size());
+        group.copy(lengths + 2, group.size());
+        put(tick);
     }
     void put(std::string_view part) {
         if (!part.empty()) std::memcpy(reserve(part.size()), part.data(), part.size());
@@ -91,7 +93,7 @@ bool can_be_flat(const raft::Append& append) {
 }
 
 bool can_be_flat(const RaftFrame& frame) {
-    if (frame.tick || frame.clock || frame.wall) return false;
+    if (frame.clock || frame.wall) return false;
     const auto* append = std::get_if<raft::Append>(&frame.message);
     return append != nullptr ? can_be_flat(*append)
                              : std::holds_alternative<raft::AppendReply>(frame.message);
@@ -103,10 +105,11 @@ struct FlatEncoder::Structs {
         return message.getOrphanage().newOrphan<Struct>();
     }
 
-    static constexpr unsigned words = 64;
+    static constexpr unsigned words = 96;
     capnp::MallocMessageBuilder message{words};
     capnp::Orphan<capn::Frame> append_root = make<capn::Frame>();
     capnp::Orphan<capn::Frame> reply_root = make<capn::Frame>();
+    capnp::Orphan<capn::Tick> tick_root = make<capn::Tick>();
     capnp::Orphan<capn::FlatRun> run_root = make<capn::FlatRun>();
 
     // Orphan::get() would follow the pointer for every frame.
@@ -114,22 +117,25 @@ struct FlatEncoder::Structs {
     capn::Append::Builder append = append_frame.getBody().initAppend();
     capn::Frame::Builder reply_frame = reply_root.get();
     capn::AppendReply::Builder reply = reply_frame.getBody().initAppendReply();
+    capn::Tick::Builder tick = tick_root.get();
     capn::FlatRun::Builder run = run_root.get();
 };
 
 FlatEncoder::FlatEncoder() : structs_(std::make_unique<Structs>()) {}
 FlatEncoder::~FlatEncoder() = default;
 
-base::OutgoingFrame FlatEncoder::encode(const Header& header, const raft::Append& append) {
+base::OutgoingFrame FlatEncoder::encode(const Header& header, const raft::Append& append,
+                                        const std::optional<Tick>& tick) {
     write_flat_fields(structs_->append_frame, header);
     write_flat_fields(structs_->append, append);
+    if (tick) write_tick(structs_->tick, *tick);
     const raft::Entries::Runs& runs = append.entries.runs();
     const raft::Run* const last = runs.empty() ? nullptr : &runs.back();
     // Without an owner, the bytes may be freed before the frame is written.
-    const bool has_tail = last != nullptr && last->data.bytes().size() > longest_copied_run &&
-                          last->data.bytes().owner();
+    const bool has_tail = last != nullptr && last->data.stored().size() > longest_copied_run &&
+                          last->data.stored().owner();
     const auto copied_data = [&](const raft::Run& run) {
-        return has_tail && &run == last ? std::string_view() : run.data.bytes().view();
+        return has_tail && &run == last ? std::string_view() : run.data.stored().view();
     };
     std::size_t run_bytes = 0;
     for (const raft::Run& run : runs) {
@@ -137,30 +143,32 @@ base::OutgoingFrame FlatEncoder::encode(const Header& header, const raft::Append
                      padded_size(run.data.starts().size()) + padded_size(copied_data(run).size());
     }
     PartWriter writer(data_section_of(structs_->append_frame), data_section_of(structs_->append),
-                      header.group, run_bytes);
+                      header.group, tick ? data_section_of(structs_->tick) : "", run_bytes);
     for (const raft::Run& run : runs) {
         capn::FlatRun::Builder to = structs_->run;
         to.setTerm(run.term);
         to.setChecksum(run.checksum);
         to.setCount(consensus::count_of(run.size()));
-        to.setBytes(consensus::count_of(run.data.bytes().size()));
+        to.setBytes(consensus::count_of(run.data.stored().size()));
+        to.setHeadBytes(run.data.head().bytes);
+        to.setCounterAt(run.data.head().counter_at);
         to.setIsApplication(run.kind == raft::EntryKind::application);
         writer.put(data_section_of(to));
         writer.put(run.data.starts());
         writer.put(copied_data(run));
     }
     if (!has_tail) return std::move(writer).finish();
-    const Payload& tail = last->data.bytes();
+    const Payload& tail = last->data.stored();
     return {std::move(writer).finish(), tail, padded_size(tail.size()) - tail.size()};
 }
 
 base::OutgoingFrame FlatEncoder::encode(const Header& header, const RaftFrame& frame) {
     const auto* reply = std::get_if<raft::AppendReply>(&frame.message);
-    if (reply == nullptr) return encode(header, std::get<raft::Append>(frame.message));
+    if (reply == nullptr) return encode(header, std::get<raft::Append>(frame.message), frame.tick);
     write_flat_fields(structs_->reply_frame, header);
     write_flat_fields(structs_->reply, *reply, frame);
     return PartWriter(data_section_of(structs_->reply_frame), data_section_of(structs_->reply),
-                      header.group, 0)
+                      header.group)
         .finish();
 }
 
@@ -169,8 +177,10 @@ FlatParts::FlatParts(std::string_view frame) {
     root =
         capnp::readDataStruct<capn::Frame>(take_words(frame, static_cast<std::uint8_t>(sizes[0])));
     body = take_words(frame, static_cast<std::uint8_t>(sizes[1]));
-    require(!frame.empty(), "a flat frame is truncated");
-    group = take_part(frame, 1U + static_cast<std::uint8_t>(frame.front())).substr(1);
+    require(frame.size() >= 2, "a flat frame is truncated");
+    const std::string_view lengths = take_part(frame, 2U + static_cast<std::uint8_t>(frame[1]));
+    group = lengths.substr(2);
+    tick = take_words(frame, static_cast<std::uint8_t>(lengths[0]));
     runs = frame;
 }
 
@@ -178,12 +188,13 @@ void FrameReader::read_flat_body(const FlatParts& parts, Body& body) const {
     auto& frame = body.emplace<RaftFrame>();
     std::string_view rest = parts.runs;
     if (parts.root.getBody().isAppendReply()) {
-        require(rest.empty(), "a flat reply has entries");
+        require(rest.empty() && parts.tick.size() == 0, "a flat reply has entries or a tick");
         read_append_reply(capnp::readDataStruct<capn::AppendReply>(parts.body), frame);
     } else {
         require(parts.root.getBody().isAppend(), "invalid frame prefix for this kind of frame");
         auto& read = frame.message.emplace<raft::Append>(
             append(capnp::readDataStruct<capn::Append>(parts.body)));
+        if (parts.tick.size() > 0) frame.tick = tick(capnp::readDataStruct<capn::Tick>(parts.tick));
         while (!rest.empty()) {
             const auto run = capnp::readDataStruct<capn::FlatRun>(take_words(rest, flat_run_words));
             const std::size_t count = run.getCount();
@@ -191,8 +202,9 @@ void FrameReader::read_flat_body(const FlatParts& parts, Body& body) const {
                     "too many entries in an Append, or an empty run");
             const std::string_view starts =
                 take_part(rest, count > 1 ? count * base::PayloadList::start_bytes : 0);
-            auto data = base::PayloadList::from({take_part(rest, run.getBytes()), owner_}, starts);
-            require(data.has_value(), "the entries of a run overlap, or exceed its data");
+            auto data = base::PayloadList::from({take_part(rest, run.getBytes()), owner_}, starts,
+                                                {run.getHeadBytes(), run.getCounterAt()});
+            require(data.has_value(), "the offsets or the head of a run contradict its data");
             read.entries.append(raft::Run{
                 run.getTerm(), read.prev_index + read.entries.size() + 1,
                 run.getIsApplication() ? raft::EntryKind::application : raft::EntryKind::command,

@@ -7,12 +7,15 @@
 // - the prefix (prefix.h), whose last two bytes are the sizes of the next two parts in words;
 // - the data section of the Frame;
 // - the data section of the Append or AppendReply;
-// - the length of the group's name in one byte, and the name;
-// - for each run of an Append: a FlatRun, base::PayloadList::starts(), and the entries' data.
+// - the size of the Tick in words and the length of the group's name, in one byte each, and the
+// name;
+// - the data section of the Tick, if an Append has one;
+// - for each run of an Append: a FlatRun, and the starts() and stored() of its base::PayloadList.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/outgoing_frame.h"
 #include "wire/frame.h"
@@ -24,7 +27,7 @@ inline constexpr std::uint16_t level_of_flat_frames = 9;
 
 /// Returns whether the entries are commands or application data, and not worth packing.
 bool can_be_flat(const raft::Append& append);
-/// Returns true for such an Append, and for an AppendReply, unless they carry clock samples.
+/// Returns true for such an Append, and for an AppendReply without samples of a clock.
 bool can_be_flat(const RaftFrame& frame);
 
 /// Reuses its structs for every frame. Not thread-safe.
@@ -36,7 +39,8 @@ public:
     FlatEncoder& operator=(const FlatEncoder&) = delete;
 
     /// These require that can_be_flat() is true.
-    base::OutgoingFrame encode(const Header& header, const raft::Append& append);
+    base::OutgoingFrame encode(const Header& header, const raft::Append& append,
+                               const std::optional<Tick>& tick = {});
     base::OutgoingFrame encode(const Header& header, const RaftFrame& frame);
 
 private:

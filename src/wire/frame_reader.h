@@ -19,6 +19,7 @@ struct FlatParts {
     capn::Frame::Reader root;
     kj::ArrayPtr<const capnp::word> body;
     std::string_view group;
+    kj::ArrayPtr<const capnp::word> tick;
     std::string_view runs;
 };
 

@@ -17,7 +17,7 @@ const Payload* last_payload_of(const Body& body) {
         // entry needs to be considered.
         const auto* append = std::get_if<raft::Append>(&raft->message);
         const bool alone = append != nullptr && append->entries.size() == 1;
-        return alone ? &append->entries.runs().front().data.bytes() : nullptr;
+        return alone ? &append->entries.runs().front().data.stored() : nullptr;
     }
     if (const auto* proposals = std::get_if<Proposals>(&body)) {
         return proposals->each.empty() ? nullptr : &proposals->each.back().command;

@@ -204,7 +204,7 @@ public:
     std::shared_ptr<const Link> link() const { return link_; }
     Request set_ready(bool ready, std::string reason, Completion done);
     // Any thread may call these four. `command.data` is a consensus::AddressedCommand.
-    Request submit(io::SendOrdered command, Completion done);
+    Request submit(io::SendOrdered&& command, Completion&& done);
     Request start_poll(std::string machine, std::string_view topic, VoteOptions options,
                        Completion done, VoteCallback on_result = {});
     Request sync_replica(std::shared_ptr<const group::MachineReplica> replica, Completion done);
@@ -269,7 +269,7 @@ private:
     group::OutstandingRequests::Entry& accept(Completion&& done, std::string_view topic = {},
                                               std::string_view data = {});
     template <class Command>
-    Request send_to_worker(Command command, const group::OutstandingRequests::Entry& entry);
+    Request send_to_worker(Command&& command, const group::OutstandingRequests::Entry& entry);
     /// Returns null if a request can be accepted.
     std::shared_ptr<const Error> find_refusal(bool has_result_callback = false) const;
 

@@ -176,10 +176,10 @@ group::OutstandingRequests::Entry& Group::Impl::accept(Completion&& done, std::s
 }
 
 template <class Command>
-Request Group::Impl::send_to_worker(Command command,
+Request Group::Impl::send_to_worker(Command&& command,
                                     const group::OutstandingRequests::Entry& entry) {
     command.request = entry.request;
-    thread_->mailbox().push(std::move(command), entry.topic);
+    thread_->mailbox().push(std::forward<Command>(command), entry.topic);
     return entry.request;
 }
 
@@ -450,7 +450,7 @@ Request Group::Impl::retry(RequestId request, Completion done) {
     return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
 }
 
-Request Group::Impl::submit(io::SendOrdered command, Completion done) {
+Request Group::Impl::submit(io::SendOrdered&& command, Completion&& done) {
     command.for_machine = true;
     return issue(std::move(command), std::move(done));
 }

@@ -52,9 +52,10 @@ io::OutgoingFrame FrameSender::encode(MemberId to, wire::Body&& body,
     return wire::encode_for_sending(frame_to(to, std::move(body), of));
 }
 
-std::optional<io::OutgoingFrame> FrameSender::encode_flat(MemberId to, const raft::Append& append) {
+std::optional<io::OutgoingFrame> FrameSender::encode_flat(MemberId to, const raft::Append& append,
+                                                          const std::optional<wire::Tick>& tick) {
     if (!wire::can_be_flat(append) || !reads_flat(to)) return std::nullopt;
-    return flat_.encode(header_to(to), append);
+    return flat_.encode(header_to(to), append, tick);
 }
 
 bool FrameSender::respond(const Origin& origin, MemberId to, const std::string& endpoint,

@@ -43,7 +43,8 @@ public:
                          std::optional<IncarnationId> of = std::nullopt) const;
     /// Returns the flat encoding of `append` (wire/flat_frames.h), or nullopt if it has none or if
     /// `to` may not be able to read it.
-    std::optional<io::OutgoingFrame> encode_flat(MemberId to, const raft::Append& append);
+    std::optional<io::OutgoingFrame> encode_flat(MemberId to, const raft::Append& append,
+                                                 const std::optional<wire::Tick>& tick = {});
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.

@@ -414,7 +414,8 @@ base::PayloadList Appender::encode_forwarded(const consensus::OrderedMessage& fi
     consensus::RunEncoder run(first, count, bytes);
     run.add(first.data.view());
     for (const wire::Proposal& each : proposals.subspan(1, count - 1))
-        run.add(consensus::data_of(each.command.view()));
+        run.add(consensus::data_behind_pointer(
+            each.command.view().substr(consensus::head_of_run.bytes)));
     return std::move(run).finish();
 }
 
@@ -455,7 +456,7 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
     } else {
         const base::PayloadList run = message != nullptr ? encode_forwarded(*message, proposals)
                                                          : encode_forwarded(*change, proposals);
-        context_.copy_budget.charge(run.bytes().size());
+        context_.copy_budget.charge(run.bytes());
         count = run.count();
         accepted = take_run(*command, run);
     }

@@ -95,10 +95,15 @@ void LogSubsystem::handle(consensus::CommandStored& effect) {
     if (effect.from != context_.self) return;
     if (effect.error)
         return proposer_.applied({effect.request, std::move(effect.error), 0, effect.poll});
+    // An observer's command may be provisional, and then has no outcome yet.
+    const bool are_final = context_.options.member.role != Role::observer &&
+                           proposer_.awaits_first_attempts(effect.request, effect.count);
     for (std::size_t i = 0; i < effect.count; ++i) {
-        proposer_.applied(io::tagged_outcome(effect.request + i, effect.index + i, effect.machine,
-                                             context_.self, effect.poll));
+        RequestDone done = io::tagged_outcome(effect.request + i, effect.index + i, effect.machine,
+                                              context_.self, effect.poll);
+        are_final ? context_.outbox.post(std::move(done)) : proposer_.applied(std::move(done));
     }
+    if (are_final) proposer_.forget_completed(effect.request, effect.count);
 }
 
 void LogSubsystem::handle(const consensus::RegistryChanged& effect) {

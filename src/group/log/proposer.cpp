@@ -133,11 +133,11 @@ void Proposer::send_ordered(io::SendOrdered& run, base::Nanos deadline, StagedCo
     const auto& first = std::get<consensus::OrderedMessage>(command);
     const base::PayloadList encoded =
         staged != nullptr ? finish_staged(first, *staged) : encode_run(first, run);
-    if (staged == nullptr) context_.copy_budget.charge(encoded.bytes().size());
+    if (staged == nullptr) context_.copy_budget.charge(encoded.bytes());
     // Only the limits can reject a message once the first of its run has passed the checks.
     const Accepted accepted = submit_run(serial, command, encoded);
     if (accepted.count > 0) {
-        pending.command = Payload(encoded.view(0, accepted.count), encoded.bytes().owner());
+        pending.commands = encoded;
         requests_.add(serial, std::move(pending), accepted.count);
     }
     if (accepted.error) return context_.failed(serial + accepted.count, run.end(), *accepted.error);
@@ -197,11 +197,11 @@ void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline
     }
     if (group_.leads()) inside_.appender->stamp(changes);
     const base::PayloadList encoded = consensus::encode_run(changes);
-    context_.copy_budget.charge(encoded.bytes().size());
+    context_.copy_budget.charge(encoded.bytes());
     const Accepted accepted = submit_run(serial, first, encoded);
     for (std::size_t i = 0; i < accepted.count; ++i, ++pending.component_request) {
         pending.has_parts = !changes[i].parts.empty();
-        pending.command = encoded.at(i);
+        pending.commands = encoded.at(i);
         requests_.add(serial + i, pending);
     }
     if (accepted.error) context_.failed(serial + accepted.count, change.end(), *accepted.error);
@@ -227,7 +227,7 @@ Payload Proposer::message_to_retry(RequestId request) const {
     const std::optional<RequestId> serial = inside_.retries.find(request);
     consensus::OrderedMessage message;
     const bool found =
-        serial && consensus::read_ordered_bytes(inside_.retries.at(*serial).command, message);
+        serial && consensus::read_ordered_bytes(inside_.retries.at(*serial).command(), message);
     return found ? message.data : Payload();
 }
 
@@ -246,14 +246,14 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     if (unknown.outcome && (context_.options.member.role != Role::observer ||
                             requests_.size() < context_.options.member.mailbox_commands)) {
         complete(*serial,
-                 {again.request, group_.term(), context_.now() + request_timeout, unknown.command},
+                 {again.request, group_.term(), context_.now() + request_timeout, unknown.commands},
                  *unknown.outcome);
         inside_.retries.forget(*serial);
         return;
     }
     if (unknown.as_leader && (!group_.leads() || group_.term() != unknown.term))
         return await_earlier_attempts(*serial, again.request);
-    Result<consensus::Command> command = consensus::decode(unknown.command);
+    Result<consensus::Command> command = consensus::decode(unknown.command());
     if (!command) {
         // No other member could decode the command either, so it was never applied.
         context_.failed(again.request, ErrorCode::bad_argument, command.error().message);
@@ -289,7 +289,7 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
 /// commit until an entry of a later term has, so the retry stays pending until then.
 void Proposer::await_earlier_attempts(RequestId serial, RequestId retry) {
     const Retries::Unknown& unknown = inside_.retries.at(serial);
-    PendingRequest pending{retry, unknown.term, context_.now() + request_timeout, unknown.command,
+    PendingRequest pending{retry, unknown.term, context_.now() + request_timeout, unknown.commands,
                            true};
     inside_.retries.forget(serial);
     const Raft& raft = *group_.raft;
@@ -311,7 +311,7 @@ void Proposer::report_earlier_attempts(RequestId serial, const PendingRequest& r
     if (*index == 0) return context_.failed(request, retry_too_old());
     if ((*index & consensus::SeenRequests::refused) != 0)
         return context_.failed(request, original_was_rejected());
-    const auto command = consensus::decode(retry.command);
+    const auto command = consensus::decode(retry.command());
     const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
     const auto addressed = message != nullptr && message->for_machine
                                ? consensus::AddressedCommand::read(message->data.view())
@@ -378,7 +378,7 @@ std::optional<Error> Proposer::submit(RequestId serial, PendingRequest pending,
         if (base::is_one_of<consensus::CastVote, consensus::CancelAction>(command))
             pending.has_copy = inside_.forwarder->send_copy_ahead(bytes);
     }
-    if (consensus::can_be_repeated(command)) pending.command = std::move(bytes);
+    if (consensus::can_be_repeated(command)) pending.commands = std::move(bytes);
     if (serial != 0) requests_.add(serial, std::move(pending));
     return std::nullopt;
 }
@@ -445,7 +445,7 @@ void Proposer::refuse(RequestId serial, const PendingRequest& request, ErrorCode
                       const std::string& why) {
     if (request.has_copy || request.is_open) return requests_.add(serial, request);
     if (inside_.source_starts.contains(serial)) context_.timers.arm(Timer::backlog, context_.now());
-    const auto command = consensus::decode(request.command);
+    const auto command = consensus::decode(request.command());
     const bool change = command && std::holds_alternative<consensus::ChangeRegistry>(*command);
     if (request.component_request != serial || change)
         inside_.retries.keep(serial, request, context_.now());
@@ -582,7 +582,7 @@ void Proposer::fail_all(std::string_view why) {
 /// Fails a request that is no longer pending with unknown_outcome, and keeps it for a retry.
 void Proposer::lose_track_of(RequestId serial, const PendingRequest& request,
                              std::string_view why) {
-    if (request.command.size() > 0) inside_.retries.keep(serial, request, context_.now());
+    if (request.commands.bytes() > 0) inside_.retries.keep(serial, request, context_.now());
     if (auto stored = inside_.provisional.extract(serial)) {
         inside_.retries.settled(serial, std::move(stored.mapped()));
         why =

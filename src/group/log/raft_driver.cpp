@@ -124,11 +124,11 @@ void RaftDriver::carry_out(raft::Output& output) {
 void RaftDriver::apply_all(const raft::Entries& entries) {
     const auto& probe = context_.options.probe.applied;
     for (const raft::Run& run : entries.runs()) {
-        for (std::size_t first = 0; first < run.size();) {
-            const consensus::RunTail tail(run.data, first);
-            const std::size_t end = first + 1 + tail.size();
-            for (std::size_t i = first; probe && i < end; ++i) probe(run.index + i, run.at(i));
-            apply(run.at(std::exchange(first, end)), tail);
+        const consensus::RunTail tail(run.data);
+        for (std::size_t first = 0; first < run.size(); first += 1 + tail.size()) {
+            for (std::size_t i = first; probe && i <= first + tail.size(); ++i)
+                probe(run.index + i, run.at(i));
+            apply(run.at(first), tail);
         }
     }
 }
@@ -175,10 +175,11 @@ void RaftDriver::store_event_index() {
 /// Returns whether to drop the entries that all members hold, which must be most of those since the
 /// last compaction. A member that is absent or was evicted may still need them.
 bool RaftDriver::may_trim() const {
-    // The new snapshot encodes each member and each client.
+    // The new snapshot encodes each member, client and poll.
     constexpr std::size_t bytes_per_session = 4096;
     const CompactionLimits& limits = context_.options.compaction;
-    const std::size_t sessions = group_.roster().size() + group_.machine->clients().size();
+    const std::size_t sessions = group_.roster().size() + group_.machine->clients().size() +
+                                 group_.machine->open_polls().size();
     const std::size_t due =
         std::min(limits.trim_after_bytes + sessions * bytes_per_session, limits.after_bytes / 4);
     if (applied_bytes_ < due || context_.options.spec.durable) return false;
@@ -284,10 +285,10 @@ void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     std::size_t kept = oldest.size();
     auto run = oldest.runs().end();
     for (std::size_t freed = 0; freed < most && (freed < count || bytes > 0); ++freed) {
-        const Payload& data = (--run)->data.bytes();
+        const base::PayloadList& data = (--run)->data;
         // Prefetch the payload's reference count, which shorten_to() will decrement.
-        __builtin_prefetch(data.owner().get());
-        bytes -= std::min(bytes, data.size());
+        __builtin_prefetch(data.stored().owner().get());
+        bytes -= std::min(bytes, data.bytes());
         kept -= run->size();
     }
     oldest.shorten_to(kept);

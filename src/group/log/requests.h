@@ -14,8 +14,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/payload_list.h"
 #include "base/time.h"
-#include "consensus/ordered_bytes.h"
 #include "consensus/seen_requests.h"
 #include "quorate/events.h"
 #include "raft/types.h"
@@ -23,15 +23,15 @@
 namespace quorate::group {
 
 /// Describes one request, or the first attempts of a run of ordered messages. For a run,
-/// `component_request` is that of the first message, and `command` has all their encodings.
+/// `component_request` and `position` are those of the first message.
 struct PendingRequest {
     /// The request number that the component waits on. For a retry this is a new number, while the
     /// command is proposed under its original number, the *serial*.
     RequestId component_request = 0;
     raft::Term term = 0;  ///< The term in which the request was proposed.
     base::Nanos deadline = base::never;
-    Payload command = {};    ///< The encoded command if it can be retried; otherwise empty.
-    bool as_leader = false;  ///< True if the command must fail instead of being forwarded.
+    base::PayloadList commands = {};  ///< Includes command(), at `position`.
+    bool as_leader = false;           ///< True if the command must fail instead of being forwarded.
     /// True if the request contains registry operations. If it succeeds, RequestDone::parts holds
     /// their results.
     bool has_parts = false;
@@ -42,14 +42,14 @@ struct PendingRequest {
     /// True once the request's proposal has opened its poll, or its command is provisional. The
     /// request then waits for the decision, even in later terms.
     bool is_open = false;
+    std::size_t position = 0;
 
+    /// Returns the encoded command if it can be retried, and otherwise an empty payload.
+    Payload command() const { return commands.at(position); }
     /// Removes the first `count` messages from a run, and returns them (base::Numbered).
     PendingRequest split_off(std::size_t count) {
-        const std::string_view run = command.view();
-        const std::size_t bytes = consensus::encoded_bytes_of(run, count);
         PendingRequest front = *this;
-        base::set_view(front.command, run.substr(0, bytes));
-        base::set_view(command, run.substr(bytes));
+        position += count;
         component_request += count;
         return front;
     }
@@ -77,7 +77,9 @@ public:
 
     void keep(RequestId serial, PendingRequest request, base::Nanos now) {
         forget(serial);
-        bytes_ += request.command.size();
+        request.commands = request.command();
+        request.position = 0;
+        bytes_ += request.commands.bytes();
         unknown_[serial] = {std::move(request), now};
         while (unknown_.size() > 1 && (unknown_.size() > most || bytes_ > most_bytes)) {
             forget(unknown_.begin()->first);
@@ -111,13 +113,13 @@ public:
     void forget(RequestId serial) {
         const auto found = unknown_.find(serial);
         if (found == unknown_.end()) return;
-        bytes_ -= found->second.command.size();
+        bytes_ -= found->second.commands.bytes();
         unknown_.erase(found);
     }
     void expire(base::Nanos now) {
         std::erase_if(unknown_, [&](const auto& each) {
             const bool is_old = each.second.since + max_age < now;
-            if (is_old) bytes_ -= each.second.command.size();
+            if (is_old) bytes_ -= each.second.commands.bytes();
             return is_old;
         });
     }

@@ -86,7 +86,7 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         const std::string& endpoint = sender_.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
         const std::optional<wire::Tick> tick = voting_.timekeeper().tick_for(outgoing.to, true);
-        if (auto flat = tick ? std::nullopt : sender_.encode_flat(outgoing.to, *append)) {
+        if (auto flat = sender_.encode_flat(outgoing.to, *append, tick)) {
             sender_.send_bytes(endpoint, std::move(*flat));
             continue;
         }

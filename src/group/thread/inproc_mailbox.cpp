@@ -60,6 +60,7 @@ InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests,
       published_(published),
       clock_(clock),
       requests_(max_requests + for_leaving),
+      commands_(requests_.size()),
       budget_(event_limits) {}
 
 InprocMailbox::~InprocMailbox() {
@@ -79,10 +80,19 @@ InprocMailbox::~InprocMailbox() {
 void InprocMailbox::push(io::Command&& command, std::string_view topic) {
     const bool presses = !std::holds_alternative<io::SendOrdered>(command) &&
                          !std::holds_alternative<io::SendTransaction>(command);
-    QueuedRequest& place = requests_[next_place_];
-    next_place_ = (next_place_ + 1) % requests_.size();
-    place.command = std::move(command);
-    place.topic = topic;
+    commands_[next_place_] = std::move(command);
+    enqueue({.bytes = topic}, presses);
+}
+
+void InprocMailbox::push(io::SendOrdered&& message, std::string_view topic) {
+    if (message.request == 0 || message.data.owner() || message.is_numbered)
+        return push(io::Command(std::move(message)), topic);
+    enqueue({message.request, message.data.view(), message.as_leader, message.for_machine}, false);
+}
+
+void InprocMailbox::enqueue(const QueuedRequest& request, bool presses) {
+    QueuedRequest& place = requests_[next_place_] = request;
+    if (++next_place_ == requests_.size()) next_place_ = 0;
     std::uint64_t before = asked_.load(std::memory_order_acquire);
     while (before % one_sleeper != 0) {
         if (asked_.compare_exchange_weak(before, before + 1, std::memory_order_acq_rel,
@@ -180,9 +190,17 @@ void InprocMailbox::take(io::Inputs& into, std::size_t limit) {
     }
     std::size_t count = 0;
     for (std::size_t bytes = 0; count < most && bytes < bytes_a_turn; ++count) {
-        bytes += bytes_of(next_request_->command);
-        into.add(std::move(next_request_->command));
-        take_ownership(into.commands.back(), next_request_->topic);
+        const QueuedRequest& next = *next_request_;
+        if (next.message != 0) {
+            bytes += next.bytes.size();
+            into.add(io::SendOrdered{next.message, Payload(next.bytes, nullptr), next.as_leader,
+                                     next.for_machine});
+        } else {
+            io::Command& command = commands_[static_cast<std::size_t>(&next - requests_.data())];
+            bytes += bytes_of(command);
+            into.add(std::move(command));
+            take_ownership(into.commands.back(), next.bytes);
+        }
         next_request_ = next_request_ == &requests_.back() ? &requests_.front() : next_request_ + 1;
     }
     if (count > 0) asked_.fetch_sub(count, std::memory_order_release);

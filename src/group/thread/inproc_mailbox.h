@@ -56,6 +56,7 @@ public:
     /// this. A `topic` that is not empty becomes the command's topic on the worker's thread. It,
     /// and a short payload without an owner, must stay valid until the request's outcome is posted.
     void push(io::Command&& command, std::string_view topic = {});
+    void push(io::SendOrdered&& message, std::string_view topic = {});
     /// Whoever serves clients: what they ask for. As push().
     void push(std::unique_ptr<io::ClientRequests> requests);
     /// Makes the worker run an iteration without a request. As push().
@@ -142,9 +143,14 @@ public:
     void finish(std::uint64_t lost);
 
 private:
+    /// A short ordered message, which needs no io::Command, or else the place of one in
+    /// `commands_`. A busy group cycles through all places, so they must be small enough to stay in
+    /// the cache.
     struct QueuedRequest {
-        io::Command command;
-        std::string_view topic;
+        RequestId message = 0;   ///< 0 for a command
+        std::string_view bytes;  ///< the message's data, or the command's topic
+        bool as_leader = false;
+        bool for_machine = false;
     };
     /// What goes down: from this place of `requests_` on there are some. `asked_` says how many, as
     /// more may come behind them until the worker has taken the last. Or what clients ask for,
@@ -153,6 +159,7 @@ private:
     /// A message to the component: the first batch of a run, or news for clients.
     using Told = std::variant<EventBatch*, io::ClientNews*>;
 
+    void enqueue(const QueuedRequest& request, bool presses);
     void send_down(const Asked& asked);
     /// `asked`: as asked_ is now.
     void wake_for(std::uint64_t asked, bool presses);
@@ -174,6 +181,7 @@ private:
 
     // The component's:
     std::vector<QueuedRequest> requests_;  ///< in turn: each has a place until the worker takes it
+    std::vector<io::Command> commands_;    ///< by the position in `requests_`
     std::size_t next_place_ = 0;
     EventBatch* next_batch_ = nullptr;  ///< valid while batches_ is not 0
 

@@ -16,7 +16,7 @@ namespace quorate::net {
 namespace {
 
 /// The read budget of one loop iteration. It keeps the handling of frames from delaying timers.
-constexpr std::size_t stream_bytes_per_turn = 64 * 1024;
+constexpr std::size_t stream_bytes_per_turn = 256 * 1024;
 constexpr std::size_t scratch_bytes = 64 * 1024;
 /// The memory limit for incomplete frames, as a multiple of the maximum frame size. Above the
 /// limit, some connections are paused. To finish their frames, the others may together exceed the
