@@ -154,6 +154,34 @@ TEST_P(BurstOfMessages, AHandlerCanAwaitALaterRequestOfItsRun) {
     EXPECT_EQ(room.finish(), "+0 0 +1 1 +2 2 3 +4 4 ");
 }
 
+TEST_P(BurstOfMessages, AHandlerCanReplaceItselfInTheMiddleOfItsRun) {
+    BurstRoom room(GetParam());
+    room.on_own_message = [&](const Message& message) {
+        if (message.data.view() != "1") return;
+        room.sender.group.on_message(
+            [&room](const Message& next) { room.own += "new" + next.data.str() + " "; });
+    };
+    room.send(4);
+    EXPECT_EQ(room.finish(), "+0 0 +1 1 +2 new2 +3 new3 ");
+}
+
+TEST_P(BurstOfMessages, AHandlerCanPullSomeOrAllOfTheRestOfItsRun) {
+    BurstRoom room(GetParam());
+    room.on_own_message = [&](const Message& message) {
+        const std::string data = message.data.str();
+        if (data != "0" && data != "2") return;
+        for (int left = data == "0" ? 2 : 4; left > 0; --left) {
+            const Event event = room.sender.group.next_event().value();
+            if (const auto* pulled = std::get_if<Message>(&event))
+                room.own += "pulled" + pulled->data.str() + " ";
+        }
+        EXPECT_EQ(message.data.view(), data);
+    };
+    room.send(5);
+    room.commit();
+    EXPECT_EQ(room.finish(), "+0 0 +1 pulled1 +2 2 +3 pulled3 +4 pulled4 ");
+}
+
 TEST_P(BurstOfMessages, DispatchStopsAtItsBudgetAndResumesThere) {
     BurstRoom room(GetParam());
     room.send(5);

@@ -60,6 +60,23 @@ TEST(MultiReaderValue, ReaderDoesNotWaitForAnInterruptedWriter) {
     EXPECT_EQ(torn, 0);
 }
 
+TEST(PublishedStatus, IsNeverOverwrittenWhileAReaderHoldsIt) {
+    group::Published published;
+    GroupStatus status;
+    status.members.resize(1);
+    std::vector<std::shared_ptr<const GroupStatus>> held;
+    for (status.term = 0; status.term < 20; ++status.term) {
+        status.members[0].name = std::to_string(status.term);
+        published.set_status(status);
+        EXPECT_EQ(published.status()->term, status.term);
+        if (status.term % 5 == 0) held.push_back(published.status());
+    }
+    for (std::size_t i = 0; i < held.size(); ++i) {
+        EXPECT_EQ(held[i]->term, 5 * i);
+        EXPECT_EQ(held[i]->members.at(0).name, std::to_string(5 * i));
+    }
+}
+
 TEST(PublishedStatus, IsFreedByTheWriterAndNotByTheLastReader) {
     group::Published published;
     auto status = published.status();

@@ -54,14 +54,12 @@ TEST(Numbered, ErasesExactlyTheValuesOfARange) {
             numbered.erase(first, end);
             model.erase(model.lower_bound(first), model.lower_bound(end));
             ASSERT_EQ(numbered.size(), model.size()) << first << " to " << end;
-            for (const auto& [number, value] : model) {
-                ASSERT_NE(numbered.find(number), nullptr);
-                EXPECT_EQ(*numbered.find(number), value);
+            if (!model.empty()) {
+                EXPECT_EQ(numbered.lowest(), model.begin()->first);
             }
             for (std::uint64_t number = first; number < end; ++number)
-                EXPECT_EQ(numbered.find(number), nullptr);
-            if (model.empty()) continue;
-            EXPECT_EQ(numbered.lowest(), model.begin()->first);
+                EXPECT_FALSE(numbered.contains(number));
+            for (const auto& [number, value] : model) EXPECT_EQ(numbered.take(number), value);
         }
     }
 }
@@ -132,6 +130,70 @@ TEST(Numbered, MatchesStdMapUnderRandomOperations) {
         if (!model.empty()) {
             ASSERT_EQ(numbered.lowest(), model.begin()->first);
         }
+    }
+}
+
+TEST(Numbered, CopiesTheValueOfARangeThatItSplits) {
+    Numbered<std::string> requests;
+    requests.add(10, "run", 1000);
+    EXPECT_EQ(requests.places(), 1U);
+    EXPECT_EQ(requests.take(500), "run");
+    EXPECT_EQ(requests.take(500), std::nullopt);
+    EXPECT_EQ(requests.take(10), "run");
+    EXPECT_EQ(requests.take(1009), "run");
+    EXPECT_EQ(requests.take(1010), std::nullopt);
+    EXPECT_EQ(requests.size(), 997U);
+    EXPECT_EQ(requests.lowest(), 11U);
+}
+
+/// A value with one letter for each number of its range.
+struct RangeOfLetters {
+    std::string text;
+
+    RangeOfLetters split_off(std::size_t count) {
+        RangeOfLetters front{text.substr(0, count)};
+        text.erase(0, count);
+        return front;
+    }
+};
+
+TEST(Numbered, MatchesStdMapUnderRandomOperationsOnRanges) {
+    Random random(1);
+    Numbered<RangeOfLetters> numbered;
+    std::map<std::uint64_t, std::string> model;
+    const auto matches_model = [&](std::uint64_t number, const RangeOfLetters& value) {
+        std::string expected;
+        for (std::size_t i = 0; i < value.text.size(); ++i) expected += model.at(number + i);
+        return value.text == expected;
+    };
+    for (std::uint64_t step = 0; step < 20'000; ++step) {
+        const std::uint64_t first = step / 4 + random.below(60);
+        const std::uint64_t end = first + 1 + random.below(9);
+        if (random.one_in(3)) {
+            std::string text;
+            for (std::uint64_t number = first; number < end; ++number)
+                text += model[number] = std::string(1, static_cast<char>('a' + random.below(26)));
+            numbered.add(first, {text}, text.size());
+        } else if (random.one_in(4)) {
+            numbered.erase(first, end);
+            model.erase(model.lower_bound(first), model.lower_bound(end));
+        } else if (random.one_in(100)) {
+            std::map<std::uint64_t, std::string> taken;
+            numbered.take_if([](const RangeOfLetters&) { return true; },
+                             [&](std::uint64_t number, const RangeOfLetters& value) {
+                                 taken.emplace(number, value.text);
+                             });
+            ASSERT_EQ(taken, model);
+            model.clear();
+        } else {
+            const auto held = std::distance(model.lower_bound(first), model.lower_bound(end));
+            ASSERT_EQ(numbered.all_of(first, end, matches_model),
+                      static_cast<std::uint64_t>(held) == end - first);
+            ASSERT_EQ(numbered.take(first).value_or(RangeOfLetters{}).text, model[first]);
+            model.erase(first);
+        }
+        ASSERT_EQ(numbered.size(), model.size());
+        ASSERT_TRUE(model.empty() || numbered.lowest() == model.begin()->first);
     }
 }
 

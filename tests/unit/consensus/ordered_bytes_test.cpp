@@ -6,6 +6,7 @@
 #include <random>
 
 #include "consensus/flat_message.h"
+#include "tests/unit/payload_lists.h"
 
 namespace quorate::consensus {
 namespace {
@@ -75,32 +76,37 @@ TEST_F(OrderedBytes, FallBackToCapnProtoIfTruncatedOrWithoutASender) {
 }
 
 /// Returns the encodings of a run that begins with the fields of `first`.
-std::vector<Payload> encode_run(const OrderedMessage& first, const std::vector<std::string>& data) {
+base::PayloadList encode_messages(const OrderedMessage& first,
+                                  const std::vector<std::string>& data) {
     std::size_t bytes = 0;
     for (const std::string& each : data) bytes += ordered_size(each.size());
-    RunEncoder encoder(first, bytes);
-    std::vector<Payload> encoded;
-    for (const std::string& each : data) encoded.push_back(encoder.next(each));
-    return encoded;
+    RunEncoder encoder(first, data.size(), bytes);
+    for (const std::string& each : data) encoder.add(each);
+    return std::move(encoder).finish();
 }
 
 TEST(RunEncoder, SharesOneBufferAndWritesTheBytesOfSingleMessages) {
     OrderedMessage message{MemberId{1, 2}, 7, 3, {}};
     const std::vector<std::string> data{"abc", "", "twelve bytes"};
-    const std::vector<Payload> encoded = encode_run(message, data);
+    const base::PayloadList encoded = encode_messages(message, data);
     for (std::size_t i = 0; i < data.size(); ++i, ++message.request) {
         message.data = Payload(data[i]);
-        EXPECT_EQ(encoded[i], encode_by_schema(message));
-        EXPECT_EQ(encoded[i].owner(), encoded[0].owner());
+        EXPECT_EQ(encoded.at(i), encode_by_schema(message));
+        EXPECT_EQ(encoded.at(i).owner(), encoded.at(0).owner());
     }
 }
 
 TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
-    const std::vector<Payload> run = encode_run({MemberId{1, 2}, 7, 0, {}}, {"a", "", "nine byte"});
-    RunTail tail;
-    EXPECT_FALSE(tail.extend(run[0], run[2])) << "it is not the next message";
-    ASSERT_TRUE(tail.extend(run[0], run[1]));
-    ASSERT_TRUE(tail.extend(run[0], run[2]));
+    const base::PayloadList run =
+        encode_messages({MemberId{1, 2}, 7, 0, {}}, {"a", "", "nine byte"});
+    EXPECT_TRUE(continues_run(run.view(0), run.view(2), 2));
+    EXPECT_FALSE(continues_run(run.view(0), run.view(2), 1)) << "it is not the next message";
+    EXPECT_TRUE(RunTail(payload_list_of({run.at(0).str(), run.at(2).str()}), 0).empty());
+    EXPECT_EQ(RunTail(run, 1).size(), 1U);
+    EXPECT_TRUE(RunTail(run, 2).empty());
+    EXPECT_EQ(encoded_bytes_of(run.bytes().view(), 2), run.bytes_before(2));
+    RunTail tail(run, 0);
+    ASSERT_EQ(tail.size(), 2U);
     EXPECT_EQ(tail.data_bytes(), 9U);
     EXPECT_EQ(tail.pop_front(), "");
     EXPECT_EQ(tail.pop_front(), "nine byte");
@@ -109,15 +115,13 @@ TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
 
 TEST(RunTail, RejectsAMessageWhoseHeaderDiffersInAnyBit) {
     const std::string data(8, 'x');
-    const std::vector<Payload> run = encode_run({MemberId{1, 2}, 7, 0, {}}, {data, data});
-    const std::size_t size = run[0].size();
+    const base::PayloadList run = encode_messages({MemberId{1, 2}, 7, 0, {}}, {data, data});
+    ASSERT_EQ(RunTail(payload_list_of(elements_of(run)), 0).size(), 1U);
     for (std::size_t bit = 0; bit < 8 * ordered_head_bytes; ++bit) {
-        std::string text = run[0].str() + run[1].str();
-        text[size + bit / 8] = static_cast<char>(text[size + bit / 8] ^ 1 << bit % 8);
-        const Payload both(std::move(text));
-        EXPECT_FALSE(RunTail().extend({both.view().substr(0, size), both.owner()},
-                                      {both.view().substr(size), both.owner()}))
-            << bit;
+        std::vector<std::string> both = elements_of(run);
+        both[1][bit / 8] = static_cast<char>(both[1][bit / 8] ^ 1 << bit % 8);
+        EXPECT_TRUE(RunTail(payload_list_of(both), 0).empty()) << bit;
+        EXPECT_FALSE(continues_run(both[0], both[1], 1)) << bit;
     }
 }
 
@@ -129,10 +133,10 @@ TEST(RunTail, HoldsOnlyTheCommandsOfOneMachine) {
         return bytes;
     };
     const auto continues = [&](std::string_view first, std::string_view second) {
-        const std::vector<Payload> run =
-            encode_run({.from = {1, 2}, .request = 7, .data = {}, .for_machine = true},
-                       {addressed(first), addressed(second)});
-        return RunTail().extend(run[0], run[1]);
+        const base::PayloadList run =
+            encode_messages({.from = {1, 2}, .request = 7, .data = {}, .for_machine = true},
+                            {addressed(first), addressed(second)});
+        return !RunTail(run, 0).empty();
     };
     EXPECT_TRUE(continues("meter", "meter"));
     EXPECT_FALSE(continues("meter", "valve"));

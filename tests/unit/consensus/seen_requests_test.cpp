@@ -6,6 +6,7 @@
 
 #include "base/random.h"
 #include "tests/unit/consensus/group_story.h"
+#include "tests/unit/payload_lists.h"
 
 namespace quorate::consensus {
 namespace {
@@ -116,8 +117,8 @@ TEST(SeenRequests, MarksOneRequestOfARangeAsRejected) {
 
 /// Returns runs of messages and commands, with gaps, duplicates, retries and a sender outside the
 /// roster.
-std::vector<Payload> draw_runs(base::Random& random) {
-    std::vector<Payload> log;
+base::PayloadList draw_runs(base::Random& random) {
+    std::vector<std::string> log;
     for (std::uint64_t serial = 1000; log.size() < 2000;) {
         if (random.one_in(3)) serial = serial + random.below(9) - 5;
         if (random.one_in(100)) serial += SeenRequests::window;
@@ -129,10 +130,11 @@ std::vector<Payload> draw_runs(base::Random& random) {
         std::string data(command.size(), '\0');
         command.write(data.data());
         const std::uint64_t count = 1 + random.below(20);
-        RunEncoder encoder(first, count * ordered_size(data.size()));
-        for (std::uint64_t i = 0; i < count; ++i, ++serial) log.push_back(encoder.next(data));
+        RunEncoder encoder(first, count, count * ordered_size(data.size()));
+        for (std::uint64_t i = 0; i < count; ++i, ++serial) encoder.add(data);
+        std::ranges::copy(elements_of(std::move(encoder).finish()), std::back_inserter(log));
     }
-    return log;
+    return payload_list_of(log);
 }
 
 /// Returns one line for each message that `effects` report.
@@ -159,28 +161,29 @@ std::vector<std::string> outcomes_in(const Effects& effects) {
 
 TEST(Runs, HaveTheSameResultAsTheirEntriesWhereverTheyAreSplit) {
     base::Random random(7);
-    const std::vector<Payload> log = draw_runs(random);
+    const base::PayloadList log = draw_runs(random);
     StateMachine singly = GroupStory(3).machine;
     (void)singly.apply(98, encode(RaiseLevel{level_of_exactly_once}));
     (void)singly.apply(99, encode(ControlMachine{member(1), "meter", ControlMachine::Step::open}));
     StateMachine in_runs = singly;
     std::size_t following = 0;
-    for (std::size_t next = 0; next < log.size();) {
-        RunTail tail;
-        std::size_t end = next + 1;
-        while (end < log.size() && !random.one_in(8) && tail.extend(log[next], log[end])) ++end;
+    for (std::size_t next = 0; next < log.count();) {
+        std::size_t most = 1;
+        while (next + most < log.count() && !random.one_in(8)) ++most;
+        const RunTail tail(log.part(0, next + most), next);
+        const std::size_t end = next + 1 + tail.size();
         following += tail.size();
         const std::vector<std::string> outcomes =
-            outcomes_in(in_runs.apply(100 + next, log[next], tail));
+            outcomes_in(in_runs.apply(100 + next, log.at(next), tail));
         std::vector<std::string> expected;
         for (; next < end; ++next)
-            std::ranges::copy(outcomes_in(singly.apply(100 + next, log[next])),
+            std::ranges::copy(outcomes_in(singly.apply(100 + next, log.at(next))),
                               std::back_inserter(expected));
         ASSERT_EQ(outcomes, expected);
         ASSERT_EQ(in_runs.serialize(), singly.serialize());
         if (random.one_in(20)) in_runs = *StateMachine::restore(in_runs.serialize());
     }
-    EXPECT_GT(following, log.size() / 2);
+    EXPECT_GT(following, log.count() / 2);
     EXPECT_GT(singly.user_machines().find("meter")->commands.end(), 0U);
 }
 

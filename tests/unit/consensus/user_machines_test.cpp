@@ -46,11 +46,12 @@ protected:
         std::size_t bytes = 0;
         for (const std::string& body : bodies)
             bytes += ordered_size(messages.emplace_back(message(body, name)).data.size());
-        RunEncoder encoder(messages[0], bytes);
-        const Payload first = encoder.next(messages[0].data.view());
-        RunTail tail;
-        for (std::size_t i = 1; i < messages.size(); ++i)
-            EXPECT_TRUE(tail.extend(first, encoder.next(messages[i].data.view())));
+        RunEncoder encoder(messages[0], messages.size(), bytes);
+        for (const OrderedMessage& each : messages) encoder.add(each.data.view());
+        const base::PayloadList run = std::move(encoder).finish();
+        const Payload first = run.at(0);
+        const RunTail tail(run, 0);
+        EXPECT_EQ(tail.size() + 1, bodies.size());
         std::string results;
         for (const Effect& effect : group.machine.apply(group.index + 1, first, tail)) {
             const auto& stored = std::get<CommandStored>(effect);

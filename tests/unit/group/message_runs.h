@@ -16,12 +16,12 @@ inline io::MessageRun run_of(const std::vector<std::string>& data, RequestId req
     std::size_t bytes = 0;
     for (const std::string& each : data) bytes += consensus::ordered_size(each.size());
     consensus::OrderedMessage message{first.from, 1, 0, {}};
-    consensus::RunEncoder encoder(message, bytes);
-    const Payload encoded = encoder.next(data.front());
-    bool is_run = consensus::read_ordered_bytes(encoded, message);
-    consensus::RunTail tail;
-    for (std::size_t i = 1; i < data.size(); ++i)
-        is_run &= tail.extend(encoded, encoder.next(data[i]));
+    consensus::RunEncoder encoder(message, data.size(), bytes);
+    for (const std::string& each : data) encoder.add(each);
+    const base::PayloadList encoded = std::move(encoder).finish();
+    const consensus::RunTail tail(encoded, 0);
+    const bool is_run =
+        consensus::read_ordered_bytes(encoded.at(0), message) && tail.size() + 1 == data.size();
     QUORATE_CHECK(is_run, "the messages of one RunEncoder form a run");
     first.data = message.data;
     return {std::move(first), tail, request};

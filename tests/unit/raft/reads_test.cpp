@@ -126,5 +126,78 @@ TEST(Reads, OfASingleVoterNeedNobody) {
     EXPECT_EQ(reader.ready.size(), 1u);
 }
 
+/// Returns the confirmation of a follower whose log ends at the leader's `index`.
+HeldEntry confirmation_at(const Solo& leader, Index index) {
+    return {index, leader.raft.term(), 0, leader.raft.log().checksum_at(index)};
+}
+
+/// Starts a read for the member `from`, and returns its index if it needs no round, or else 0.
+Index read_without_round(Solo& leader, std::uint64_t from, const HeldEntry& confirmation) {
+    Reader reader{leader, {}, {}};
+    leader.wait(1ms);
+    EXPECT_TRUE(leader.raft.read(leader.now, 1, member(from), confirmation));
+    reader.turn();
+    return reader.ready.empty() ? 0 : reader.ready[0].index;
+}
+
+TEST(Reads, NeedNoRoundOnlyIfAVoterConfirmsACommittedEntryOfThisLeader) {
+    Solo solo(timing(1), founding(members({1, 2, 3}), members({4})));
+    solo.establish();
+    const Index committed = solo.propose();
+    solo.acknowledge(2);
+    const Index uncommitted = solo.propose();
+    const HeldEntry valid = confirmation_at(solo, committed);
+    EXPECT_EQ(read_without_round(solo, 2, valid), committed);
+    EXPECT_EQ(read_without_round(solo, 3, confirmation_at(solo, 1)), committed);
+
+    const auto [index, term, token, checksum] = valid;
+    EXPECT_EQ(read_without_round(solo, 2, {}), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, {index, term + 1, token, checksum}), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, {index, term - 1, token, checksum}), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, {index, term, token + 1, checksum}), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, {index, term, token, checksum + 1}), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, confirmation_at(solo, uncommitted)), 0U);
+    EXPECT_EQ(read_without_round(solo, 4, valid), 0U) << "a learner";
+    solo.raft.compact(committed, Payload("state"), 0);
+    EXPECT_EQ(read_without_round(solo, 2, confirmation_at(solo, 1)), 0U) << "a compacted entry";
+    EXPECT_EQ(read_without_round(solo, 3, valid), committed);
+    solo.raft.declare_dead(solo.now, member(3));
+    EXPECT_EQ(read_without_round(solo, 3, valid), 0U);
+}
+
+TEST(Reads, NeedARoundDespiteAConfirmationBeforeTheFirstCommitOrWithFiveVoters) {
+    Solo fresh;
+    fresh.win_election();
+    Reader reader{fresh, {}, {}};
+    ASSERT_TRUE(fresh.raft.read(fresh.now, 1, member(2), confirmation_at(fresh, 0)));
+    reader.turn();
+    EXPECT_TRUE(reader.ready.empty());
+
+    Solo of_five(timing(1), founding(members({1, 2, 3, 4, 5})));
+    of_five.establish();
+    ASSERT_TRUE(of_five.raft.established());
+    EXPECT_EQ(read_without_round(of_five, 2, confirmation_at(of_five, 1)), 0U);
+}
+
+TEST(Reads, AreConfirmedOnlyByAFollowerThatCanPromiseAndHasAnEntryOfItsTerm) {
+    Options options = timing(1);
+    options.withhold_until = Solo::start().raw + 10ms;
+    HardState state;
+    state.term = 1;
+    Solo solo(options, founding(members({1, 2, 3})), state, {command(1, 1)});
+    EXPECT_TRUE(solo.raft.confirmation(solo.now) == HeldEntry{});
+    solo.wait(10ms);
+    Entry last = command(2, 1);
+    last.checksum = 5;
+    solo.hear(2, append_of(1, 1, 1, {last}));
+    EXPECT_TRUE(solo.raft.confirmation(solo.now) == (HeldEntry{2, 1, 0, 5}));
+    solo.hear(3, append_of(2, 2, 1));
+    EXPECT_TRUE(solo.raft.confirmation(solo.now) == HeldEntry{});
+
+    Solo leader;
+    leader.establish();
+    EXPECT_TRUE(leader.raft.confirmation(leader.now) == HeldEntry{});
+}
+
 }  // namespace
 }  // namespace quorate::raft::test

@@ -1,6 +1,7 @@
 // A member is reverted to an earlier state together with its memory (raft/forks.cpp).
 #include <gtest/gtest.h>
 
+#include "tests/unit/payload_lists.h"
 #include "tests/unit/raft/cluster.h"
 
 namespace quorate::raft::test {
@@ -58,6 +59,22 @@ TEST_F(Reverted, LeaderGetsNoAcknowledgementOrLeaseForAnotherEntry) {
     cluster.propose(leader, "late");
     cluster.run(5ms);
     EXPECT_EQ(cluster.raft(leader).lease_until(), base::long_ago);
+    EXPECT_EQ(cluster.raft(leader).reverts_noticed(), 1U);
+    expect_the_majoritys_history();
+}
+
+TEST_F(Reverted, LeaderNoticesAForkInsideARun) {
+    const auto propose_run = [&](const std::string& middle) {
+        ASSERT_TRUE(
+            cluster.raft(leader).propose(cluster.now(), payload_list_of({"same", middle, "same"})));
+        cluster.turn(leader);
+    };
+    const Image image = image_of(leader);
+    propose_run("acknowledged");
+    cluster.run(10ms);
+    revert(leader, image);
+    propose_run("late");
+    cluster.run(5ms);
     EXPECT_EQ(cluster.raft(leader).reverts_noticed(), 1U);
     expect_the_majoritys_history();
 }

@@ -348,7 +348,7 @@ TEST(Log, CompactionKeepsTermsConfigurationsAndTheAskedForRest) {
             entry.configuration = std::make_shared<Configuration>(
                 Configuration{members({1, 2, 3}), {}, members({4})});
         }
-        log.append(entry);
+        log.append(Entries{entry});
     }
     auto snapshot = std::make_shared<Snapshot>();
     snapshot->index = 7;

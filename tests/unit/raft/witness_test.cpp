@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "raft/validate.h"
+#include "tests/unit/payload_lists.h"
 #include "tests/unit/raft/solo.h"
 
 namespace quorate::raft::test {
@@ -27,6 +28,22 @@ TEST(Witness, GetsTermsAndIndexesButNoApplicationData) {
     EXPECT_TRUE(bare[0].withheld());
     EXPECT_EQ(bare[0].term, full[0].term);
     EXPECT_EQ(bare[1].data.view(), "roster") << "what the group is made of, it must know";
+}
+
+TEST(Witness, GetsEachEntryOfARunWithItsChecksumButNoData) {
+    Solo solo(timing(1), with_witness(3));
+    solo.establish();
+    ASSERT_TRUE(
+        solo.raft.propose(solo.now, payload_list_of({"a", "b", "c"}), EntryKind::application));
+    solo.turn();
+    const Entries& bare = solo.last<Append>(3)->entries;
+    ASSERT_EQ(bare.size(), 3U);
+    Index index = 2;
+    for (const Entry& entry : bare) {
+        EXPECT_TRUE(entry.withheld());
+        EXPECT_EQ(entry.index, index);
+        EXPECT_EQ(entry.checksum, solo.raft.log().checksum_at(index++));
+    }
 }
 
 TEST(Witness, WhatItGetsIsNeverSentToAMemberInstead) {

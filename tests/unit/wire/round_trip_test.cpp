@@ -261,6 +261,8 @@ TEST(Requests, ArriveAsTheyWereSent) {
         const auto error = static_cast<ErrorCode>(code);
         EXPECT_EQ(sent_and_received(ProposalReply{45, error}).error, error);
     }
+    const raft::HeldEntry confirmation{1, 2, 3, 4};
+    EXPECT_TRUE(sent_and_received(Sync{47, confirmation}).confirmation == confirmation);
     EXPECT_EQ(sent_and_received(Farewell{7}).term, 7u);
     EXPECT_EQ(sent_and_received(OtherDeployment{46}).nonce, 46u);
 }

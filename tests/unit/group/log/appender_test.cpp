@@ -127,5 +127,46 @@ TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
     EXPECT_TRUE(std::holds_alternative<consensus::OpenPoll>(here.last()));
 }
 
+/// Member 2 forwards five commands of type `Kind`, of which the third names member 3 as its sender.
+/// Checks that the others form two runs, and returns them.
+template <class Kind>
+std::vector<Kind> forward_around_a_foreign_command(Appending& here, Kind command) {
+    const raft::Index before = here.length();
+    wire::Proposals proposals;
+    for (command.request = 1; command.request <= 5; ++command.request) {
+        command.from = member(command.request == 3 ? 3 : 2);
+        proposals.each.push_back({command.request, consensus::encode(command)});
+    }
+    here.appender->handle_proposals(here.from(2), proposals);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 1U);
+    const raft::Entries entries = here.known.raft->log().slice(before + 1, 9, 1 << 20);
+    EXPECT_EQ(entries.runs().size(), 2U);
+    std::vector<Kind> appended;
+    std::vector<RequestId> requests;
+    for (const raft::Entry& entry : entries) {
+        appended.push_back(std::get<Kind>(*consensus::decode(entry.data)));
+        requests.push_back(appended.back().request);
+    }
+    EXPECT_EQ(requests, (std::vector<RequestId>{1, 2, 4, 5}));
+    return appended;
+}
+
+TEST(Appender, StampsForwardedRunsOfRegistryWritesAndDropsAForeignOne) {
+    Appending here;
+    const consensus::ChangeRegistry change{
+        .from = {}, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
+    for (const consensus::ChangeRegistry& each : forward_around_a_foreign_command(here, change)) {
+        EXPECT_EQ(each.now_ms, here.context.realtime_ms());
+        EXPECT_EQ(std::get<registry::Create>(each.parts.at(0)).path, "/a");
+    }
+}
+
+TEST(Appender, AppendsForwardedRunsOfMessagesAndDropsAForeignOne) {
+    Appending here;
+    const consensus::OrderedMessage message{{}, 0, 0, Payload("set point")};
+    for (const consensus::OrderedMessage& each : forward_around_a_foreign_command(here, message))
+        EXPECT_EQ(each.data.view(), "set point");
+}
+
 }  // namespace
 }  // namespace quorate::group

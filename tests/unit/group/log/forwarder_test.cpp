@@ -1,5 +1,5 @@
 // A follower batches proposals and forwards them to its leader.
-#include "group/log/appender.h"
+#include "group/log/forwarder.h"
 
 #include <gtest/gtest.h>
 

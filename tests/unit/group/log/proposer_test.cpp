@@ -239,5 +239,95 @@ TEST(Proposer, AwaitsNoForgedRequestWithTheHighestNumber) {
     EXPECT_FALSE(here.proposer.awaits_first_attempts(~RequestId{0}, 1));
 }
 
+/// Proposes a run of the requests 7, 8 and 9, which create "/7", "/8" and "/9".
+void propose_three_creations(Member& here) {
+    io::SendTransaction run = creation_of("/7", 7);
+    for (const char* path : {"/8", "/9"}) run.following.push_back(creation_of(path, 0).parts);
+    here.proposer.change_registry(run);
+    here.end_turn();
+}
+
+/// Returns "REQUEST PATH " for an encoded creation.
+std::string describe_creation(const Payload& bytes) {
+    const auto change = std::get<consensus::ChangeRegistry>(*consensus::decode(bytes));
+    return std::to_string(change.request) + std::get<registry::Create>(change.parts.at(0)).path +
+           " ";
+}
+
+std::string forwarded_creations(Member& here) {
+    std::string text;
+    for (const auto& frame : here.sent<wire::Proposals>()) {
+        for (const wire::Proposal& each : frame.body.each) {
+            EXPECT_TRUE(describe_creation(each.command).starts_with(std::to_string(each.request)));
+            text += describe_creation(each.command);
+        }
+    }
+    return text;
+}
+
+/// Returns the requests that have completed. Each must have failed with `code`.
+std::vector<RequestId> requests_failed_with(Member& here, ErrorCode code) {
+    std::vector<RequestId> requests;
+    for (const RequestDone& done : here.told<RequestDone>()) {
+        EXPECT_TRUE(done.error && done.error->code == code) << done.request;
+        requests.push_back(done.request);
+    }
+    return requests;
+}
+
+TEST(Proposer, LeaderAppendsRegistryWritesAsOneRunUpToMailboxCommands) {
+    Member here(1);
+    here.context.options.member.mailbox_commands = 2;
+    const raft::Log& log = here.known.raft->log();
+    const raft::Index first = log.last_index() + 1;
+    propose_three_creations(here);
+    EXPECT_EQ(requests_failed_with(here, ErrorCode::would_block), std::vector<RequestId>{9});
+    ASSERT_EQ(log.last_index(), first + 1);
+    EXPECT_EQ(log.find(first).run().size(), 2U);
+    EXPECT_EQ(describe_creation(log.at(first).data), "7/7 ");
+    EXPECT_EQ(describe_creation(log.at(first + 1).data), "8/8 ");
+    const auto last =
+        std::get<consensus::ChangeRegistry>(*consensus::decode(log.at(first + 1).data));
+    EXPECT_EQ(last.now_ms, here.context.realtime_ms());
+    EXPECT_EQ(last.settled_below, 7U);
+
+    RequestDone done{8, {}, first + 1, {}};
+    done.parts.resize(1);
+    here.proposer.applied(done);
+    EXPECT_EQ(here.only_error(), std::nullopt);
+}
+
+TEST(Proposer, EachRegistryWriteOfARunHasItsOwnOutcomeAndRetry) {
+    Member here(3);
+    here.follow();
+    propose_three_creations(here);
+    EXPECT_EQ(forwarded_creations(here), "7/7 8/8 9/9 ");
+    here.proposer.refused({9, ErrorCode::would_block});
+    EXPECT_EQ(requests_failed_with(here, ErrorCode::would_block), std::vector<RequestId>{9});
+    here.pass(request_timeout);
+    here.proposer.on_heartbeat();
+    EXPECT_EQ(requests_failed_with(here, ErrorCode::unknown_outcome),
+              (std::vector<RequestId>{7, 8}));
+    here.proposer.retry({10, 8});
+    here.end_turn();
+    EXPECT_EQ(forwarded_creations(here), "8/8 ");
+}
+
+TEST(Proposer, RunOfRegistryWritesWaitsForALeaderOrFailsAsAWhole) {
+    Member here(3);
+    propose_three_creations(here);
+    here.pass(request_timeout);
+    here.end_turn();
+    EXPECT_EQ(requests_failed_with(here, ErrorCode::no_leader), (std::vector<RequestId>{7, 8, 9}));
+
+    Member later(3);
+    propose_three_creations(later);
+    EXPECT_EQ(forwarded_creations(later), "");
+    later.follow();
+    later.end_turn();
+    EXPECT_EQ(forwarded_creations(later), "7/7 8/8 9/9 ");
+    EXPECT_TRUE(later.told<RequestDone>().empty());
+}
+
 }  // namespace
 }  // namespace quorate::group

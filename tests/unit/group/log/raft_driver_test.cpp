@@ -165,5 +165,69 @@ TEST(RaftDriver, CompactsTheLogAfterEnoughAppliedEntries) {
     EXPECT_GT(here.known.raft->log().first_index(), 2u);
 }
 
+/// A volatile leader that trims its log once it has applied 4 KiB for each member.
+struct Trimming : Replicating {
+    explicit Trimming(std::uint32_t learners = 0) : Replicating(learners) {
+        context.options.compaction.trim_after_bytes = 0;
+    }
+    /// Commits a message of `bytes`, and returns the log's first index after that.
+    raft::Index first_index_after(std::size_t bytes) {
+        say(std::string(bytes, 'x'));
+        apply();
+        return known.raft->log().first_index();
+    }
+    void apply() {
+        replica->begin_turn();
+        replica->process_output();
+        ASSERT_EQ(replica->applied_index(), known.raft->log().last_index());
+    }
+    static constexpr std::size_t enough_bytes = 13'000;
+};
+
+TEST(RaftDriver, TrimsTheLogOfACompleteVolatileGroupAfterEnoughBytes) {
+    Trimming here;
+    EXPECT_EQ(here.first_index_after(11'000), 1U);
+    EXPECT_EQ(here.first_index_after(2'000), 4U);
+    EXPECT_EQ(here.first_index_after(2'000), 4U);
+}
+
+TEST(RaftDriver, DoesNotTrimInADurableOrIncompleteGroup) {
+    Trimming durable;
+    durable.context.options.spec.durable = true;
+    EXPECT_EQ(durable.first_index_after(Trimming::enough_bytes), 1U);
+    Trimming incomplete;
+    incomplete.context.options.spec.size = 4;
+    EXPECT_EQ(incomplete.first_index_after(Trimming::enough_bytes), 1U);
+}
+
+TEST(RaftDriver, TrimsOnlyWhatEveryMemberHoldsAndOnlyIfThatIsMostOfTheLog) {
+    Trimming here(1);
+    const auto acknowledge = [&](raft::Index match) {
+        const raft::AppendReply reply{.term = here.known.term(),
+                                      .accepted = true,
+                                      .match = match,
+                                      .sent = here.context.time.elapsed};
+        here.known.raft->receive(here.context.time, member(2), reply);
+    };
+    EXPECT_EQ(here.first_index_after(Trimming::enough_bytes), 1U);
+    acknowledge(1);
+    EXPECT_EQ(here.first_index_after(1), 1U);
+    acknowledge(3);
+    EXPECT_EQ(here.first_index_after(1), 4U);
+    EXPECT_EQ(here.known.raft->log().last_index(), 4U);
+}
+
+TEST(RaftDriver, DoesNotTrimALogThatAnEvictedMemberMayNeed) {
+    for (const Departure reason : {Departure::left, Departure::lost}) {
+        Trimming here;
+        here.context.options.spec.size = 2;  // The group is complete without member 3.
+        ASSERT_TRUE(here.known.raft->propose(
+            here.context.time, consensus::encode(consensus::Leave{member(3), reason})));
+        here.apply();
+        EXPECT_EQ(here.first_index_after(Trimming::enough_bytes),
+                  reason == Departure::left ? 4U : 1U);
+    }
+}
+
 }  // namespace
 }  // namespace quorate::group

@@ -31,6 +31,8 @@ std::vector<std::size_t> run_lengths(std::vector<io::Command> commands) {
     for (const io::Command& command : inputs.commands) {
         const auto* run = std::get_if<io::SendOrdered>(&command);
         lengths.push_back(run != nullptr ? run->following.size() + 1 : 1);
+        if (const auto* writes = std::get_if<io::SendTransaction>(&command))
+            lengths.back() += writes->following.size();
     }
     return lengths;
 }
@@ -90,14 +92,45 @@ TEST(RequestRuns, ExcludeACommandWhoseSourceIsNew) {
 }
 
 TEST(RequestRuns, ReachButDoNotExceedTheirSizeLimit) {
+    constexpr std::size_t table = 16;  // three offsets, rounded up to a word
     constexpr std::size_t rest =
-        io::max_run_bytes - 2 * consensus::ordered_size(1) - consensus::ordered_head_bytes;
+        io::max_run_bytes - table - 2 * consensus::ordered_size(1) - consensus::ordered_head_bytes;
     EXPECT_EQ(run_lengths({ordered_request(1), ordered_request(2), ordered_request(3, rest),
                            ordered_request(4, 0)}),
               (std::vector<std::size_t>{3, 1}));
     EXPECT_EQ(run_lengths({ordered_request(1), ordered_request(2), ordered_request(3, rest + 1)}),
               (std::vector<std::size_t>{2, 1}));
     EXPECT_FALSE(form_one_run(ordered_request(1, io::max_run_bytes), ordered_request(2)));
+}
+
+io::SendTransaction write_request(RequestId request, std::size_t bytes = 1) {
+    return {request,
+            {registry::Create{.path = "/" + std::to_string(request),
+                              .data = Payload(std::string(bytes, 'x'))}}};
+}
+
+TEST(RequestRuns, OfRegistryWritesKeepTheOperationsOfEachRequest) {
+    io::Inputs inputs;
+    for (const RequestId request : {7U, 8U, 9U}) inputs.add(write_request(request));
+    ASSERT_EQ(inputs.commands.size(), 1U);
+    const auto& run = std::get<io::SendTransaction>(inputs.commands[0]);
+    ASSERT_EQ(run.end(), 10U);
+    EXPECT_EQ(std::get<registry::Create>(run.parts.at(0)).path, "/7");
+    EXPECT_EQ(std::get<registry::Create>(run.following[1].at(0)).path, "/9");
+}
+
+TEST(RequestRuns, OfRegistryWritesEndAtAGapAMessageOtherIdentitiesAndTheSizeLimit) {
+    EXPECT_FALSE(form_one_run(write_request(1), write_request(3)));
+    EXPECT_EQ(
+        run_lengths({write_request(1), ordered_request(2), write_request(3), write_request(4)}),
+        (std::vector<std::size_t>{1, 1, 2}));
+    io::SendTransaction identified = write_request(2);
+    identified.identities = {"digest:operator"};
+    EXPECT_FALSE(form_one_run(write_request(1), identified));
+    constexpr std::size_t third = io::max_run_bytes / 3;
+    EXPECT_EQ(
+        run_lengths({write_request(1, third), write_request(2, third), write_request(3, third)}),
+        (std::vector<std::size_t>{2, 1}));
 }
 
 std::string describe_run(io::MessageRun run) {
@@ -137,6 +170,16 @@ TEST(MessageRun, GivesEachMessageItsIndexAndTheOtherFieldsOfTheFirst) {
                         message.from_leader, message.epoch, message.term, message.age);
     };
     EXPECT_TRUE(shared_fields(second) == shared_fields(first));
+}
+
+TEST(MessageRun, UpdatesAnEarlierMessageInPlace) {
+    io::MessageRun run = run_of({"a", "nine byte"});
+    Message message = run.message();
+    run.pop_front();
+    run.update(message);
+    run = {};
+    EXPECT_EQ(message.data.view(), "nine byte");
+    EXPECT_EQ(message.index, 101U);
 }
 
 TEST(MessageRun, FindsOnlyTheOutcomesThatRemain) {
