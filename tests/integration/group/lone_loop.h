@@ -126,7 +126,8 @@ struct Component final : io::Mailbox {
 
 class LoneLoop : public ::testing::Test {
 protected:
-    explicit LoneLoop(GroupSpec of = {.size = 3}) : spec(of) {}
+    explicit LoneLoop(GroupSpec of = {.size = 3}, CompactionLimits limits = {})
+        : spec(of), compaction(limits) {}
 
     LoopOptions options() const {
         LoopOptions options;
@@ -135,6 +136,7 @@ protected:
         options.name = "relay 1";
         options.member.seeds = {seed};
         options.seed = 7;
+        options.compaction = compaction;
         return options;
     }
     void turn(std::vector<io::TransportEvent> arrived = {}) {
@@ -176,6 +178,7 @@ protected:
     }
 
     const GroupSpec spec;
+    const CompactionLimits compaction;
     HandClock clock;
     Network network;
     Component component;

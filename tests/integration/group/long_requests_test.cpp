@@ -14,7 +14,8 @@ protected:
     /// it.
     static constexpr std::size_t turn_bytes = 2 << 20;
 
-    LongRequests() : LoneLoop({.size = 1, .max_voters = 1}) {}
+    /// newly_appended() reads the log, so the member must not trim it.
+    LongRequests() : LoneLoop({.size = 1, .max_voters = 1}, {.trim_after_bytes = 64 << 20}) {}
 
     void found_group() {
         wait(2s);

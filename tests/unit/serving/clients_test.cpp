@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "group/log/appender.h"
+#include "group/log/forwarder.h"
 #include "group/sessions/client_proxy.h"
 #include "group/sessions/client_session_manager.h"
 #include "tests/unit/group/among_others.h"
