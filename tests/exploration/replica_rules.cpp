@@ -19,8 +19,8 @@ namespace {
 /// Section 4.1: whether or not it is committed.
 const raft::Configuration& latest_configuration(const raft::Log& log) {
     for (Index index = log.last_index(); index >= log.first_index(); --index) {
-        const raft::Entry& entry = log.at(index);
-        if (entry.configuration) return *entry.configuration;
+        const raft::Run& run = log.find(index).run();
+        if (run.configuration) return *run.configuration;
     }
     return log.snapshot()->configuration;
 }

@@ -145,7 +145,7 @@ std::string list_of(const raft::Entries& entries) {
             text += " …";
             i = entries.size() - 1;
         }
-        const raft::Entry& entry = entries[i];
+        const raft::Entry entry = entries[i];
         if (!text.empty()) text += ", ";
         text += position(entry.index, entry.term) + " " + text_of(entry);
     }

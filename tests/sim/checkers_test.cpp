@@ -50,7 +50,7 @@ raft::Entry entry(raft::Index index, raft::Term term, const std::string& text) {
 
 raft::Log log_of(const raft::Entries& entries) {
     raft::Log log(std::make_shared<raft::Snapshot>());
-    for (const raft::Entry& each : entries) log.append(each);
+    log.append(entries);
     return log;
 }
 
@@ -107,8 +107,8 @@ TEST(LogWatch, finds_what_was_rewritten_and_nothing_else) {
     look(log);
     EXPECT_TRUE(seen.empty());
     log.truncate_from(2);
-    log.append(entry(2, 2, "x"));
-    log.append(entry(3, 2, "y"));
+    log.append(raft::Entries{entry(2, 2, "x")});
+    log.append(raft::Entries{entry(3, 2, "y")});
     EXPECT_EQ(look(log), 2u);
     EXPECT_EQ(seen, (std::vector<raft::Index>{2, 3}));
     EXPECT_EQ(begun, 1);
@@ -130,7 +130,7 @@ TEST(LogWatch, BeginsAgainIfReplacedEntriesAreAlreadyCompacted) {
     compact_and_look(2);
     EXPECT_EQ(begun, 1);
     log.truncate_from(3);
-    log.append(entry(3, 2, "x"));
+    log.append(raft::Entries{entry(3, 2, "x")});
     compact_and_look(3);
     EXPECT_EQ(begun, 2);
 }

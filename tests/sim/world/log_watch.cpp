@@ -25,7 +25,7 @@ raft::Index LogWatch::look(const raft::Log& log, const OnBase& on_base, const On
     }
     const raft::Index changed = first_ + terms_.size();
     for (raft::Index index = changed; index <= last; ++index) {
-        const raft::Entry& entry = log.at(index);
+        const raft::Entry entry = log.at(index);
         on_entry(entry, log.term_at(index - 1));
         terms_.push_back(entry.term);
     }
