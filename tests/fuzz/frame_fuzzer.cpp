@@ -4,6 +4,7 @@
 #include "raft/validate.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/codec.h"
+#include "wire/flat_frames.h"
 
 namespace quorate::fuzz {
 namespace {
@@ -205,6 +206,18 @@ std::string told(const Decoded& decoded) {
     return std::to_string(static_cast<int>(std::get<wire::DecodeError>(decoded).drop));
 }
 
+/// Checks that both encodings of a frame are equivalent, whichever of them it arrived in.
+void check_flat_encoding(const wire::Frame& frame, const std::string& as_told) {
+    const auto* body = std::get_if<wire::RaftFrame>(&frame.body);
+    if (body == nullptr || !wire::can_be_flat(*body)) return;
+    // As in a member, one encoder serves all frames, so a field that it leaves behind would show.
+    static wire::FlatEncoder encoder;
+    const Payload flat = payload_of(encoder.encode(frame.header, *body).whole().view());
+    const Decoded reread = wire::decode(flat, group);
+    require(told(reread) == as_told, "a flat frame decodes to an equal frame");
+    check_frame(std::get<wire::Frame>(reread), flat, {});
+}
+
 }  // namespace
 }  // namespace quorate::fuzz
 
@@ -233,5 +246,6 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const Payload copy = wire::FrameEncoder(*frame).bytes_for(frame->header.receiver).whole();
     require(told(wire::decode(payload_of(copy.view()), group)) == as_told,
             "a copy for one of several receivers is the same frame");
+    check_flat_encoding(*frame, as_told);
     return 0;
 }

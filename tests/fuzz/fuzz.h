@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/payload_list.h"
 #include "quorate/events.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
@@ -34,6 +35,14 @@ inline Payload payload_of(std::string_view bytes, std::size_t askew = 0) {
     const std::shared_ptr<char[]> own(new char[askew + bytes.size()]);
     if (!bytes.empty()) std::memcpy(own.get() + askew, bytes.data(), bytes.size());
     return Payload({own.get() + askew, bytes.size()}, own);
+}
+
+/// Returns a list of `count` copies of `element`. Neither may be 0 or empty.
+inline base::PayloadList copies_of(std::string_view element, std::size_t count) {
+    base::PayloadList::Builder builder(count, count * element.size());
+    for (std::size_t i = 0; i < count; ++i)
+        builder.add(element.copy(builder.end(), element.size()));
+    return std::move(builder).finish();
 }
 
 inline bool within(const Payload& part, const Payload& whole) {

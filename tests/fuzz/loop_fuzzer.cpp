@@ -5,6 +5,8 @@
 #include "group/loop/group_loop.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/wire/samples.h"
+#include "wire/flat_frames.h"
+#include "wire/prefix.h"
 
 namespace quorate::fuzz {
 namespace {
@@ -112,6 +114,7 @@ private:
     Listener network_;
     Component component_;
     HandAlarm alarm_;
+    wire::FlatEncoder flat_;
     group::GroupLoop loop_;
 };
 
@@ -150,7 +153,12 @@ void Story::hear(std::uint8_t how) {
     bool by_datagram = how & 128;
     if (auto* frame = std::get_if<wire::Frame>(&decoded)) {
         address(*frame, how);
-        bytes = payload_of(wire::encode(*frame).view());
+        // A flat frame stays flat, because the general encoding would split its runs.
+        const auto* body = std::get_if<wire::RaftFrame>(&frame->body);
+        const bool is_flat =
+            !bytes.view().starts_with(wire::prefix) && body != nullptr && wire::can_be_flat(*body);
+        bytes = payload_of(
+            (is_flat ? flat_.encode(frame->header, *body).whole() : wire::encode(*frame)).view());
         by_datagram |= std::holds_alternative<wire::Beacon>(frame->body);
     }
     if (by_datagram) return turn({io::BeaconHeard{bytes}});

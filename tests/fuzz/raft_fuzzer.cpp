@@ -7,11 +7,13 @@
 #include "raft/validate.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/codec.h"
+#include "wire/flat_frames.h"
 
 namespace quorate::raft {
 namespace {
 
 using namespace std::chrono_literals;
+using fuzz::copies_of;
 using fuzz::Input;
 using fuzz::payload_of;
 using fuzz::require;
@@ -23,6 +25,17 @@ MemberId member(std::uint64_t number) {
     return MemberId{0, number};
 }
 
+/// Returns a flat frame if `message` has a run that the general encoding would split.
+Payload encode_message(MemberId from, MemberId to, const Message& message) {
+    const wire::Header header{group, IncarnationId{1, 1}, from, to};
+    const auto* append = std::get_if<Append>(&message);
+    const bool has_run =
+        append != nullptr && append->entries.runs().size() < append->entries.size();
+    if (has_run && wire::can_be_flat(*append))
+        return payload_of(wire::FlatEncoder().encode(header, *append).whole().view());
+    return payload_of(wire::encode({header, wire::RaftFrame{message}}).view());
+}
+
 class Story {
 public:
     Story(const std::uint8_t* data, std::size_t size);
@@ -32,6 +45,8 @@ private:
     void step();
     void wait(Nanos time);
     void ask_something();
+    void propose(std::size_t count);
+    void read_for_follower();
     void hear(MemberId from, Message message);
     void hear_frame(MemberId from, std::string_view bytes);
     void turn();
@@ -70,6 +85,7 @@ Options options_of(std::uint8_t choice) {
     options.withhold_until = choice & 2 ? Nanos(12s) : base::long_ago;
     options.max_append_entries = 3;
     options.max_in_flight = 2;
+    if (choice & 8) options.max_uncommitted_bytes = 1000;
     options.senders_are_authenticated = false;
     return options;
 }
@@ -133,10 +149,10 @@ void Story::wait(Nanos time) {
 
 /// What the component and the rooms around the core ask of it.
 void Story::ask_something() {
-    switch (input_.byte() % 8) {
+    const std::uint8_t kind = input_.byte();
+    switch (kind % 8) {
         case 0:
-            (void)core_.propose(now_, Payload(std::string(input_.byte(), 'x')));
-            return;
+            return propose(1 + kind / 8U);
         case 1:
             (void)core_.change_configuration(now_, some_members(), some_members());
             return;
@@ -153,14 +169,35 @@ void Story::ask_something() {
         case 6:
             return core_.suspect(member(input_.byte() % 9));
         default:
+            if (kind >= 128) return read_for_follower();
             (void)core_.read(now_, ++reads_);
     }
 }
 
+void Story::propose(std::size_t count) {
+    const std::string command(input_.byte(), 'x');
+    const base::PayloadList run = command.empty() ? base::PayloadList() : copies_of(command, count);
+    const Index before = core_.log().last_index();
+    const Result<Index> last = core_.propose(now_, run);
+    require(core_.log().last_index() == (last ? *last : before),
+            "a proposal returns its last index");
+    if (!last) return;
+    require(*last > before && *last - before <= run.count(), "a prefix of the run is appended");
+    for (Index index = before + 1; index <= *last; ++index)
+        require(core_.log().at(index).data.view() == command, "each command is one entry");
+}
+
+void Story::read_for_follower() {
+    const MemberId from = member(input_.byte() % 9);
+    const Index index = near(core_.log().last_index());
+    const Term term = near(core_.term());
+    (void)core_.read(now_, ++reads_, from,
+                     {index, term, options_.token, core_.log().checksum_at(index)});
+}
+
 void Story::hear(MemberId from, Message message) {
-    wire::Frame frame{{group, IncarnationId{1, 1}, from, member(1)}, wire::RaftFrame{message}};
     const bool sound = is_sound(message);
-    const auto decoded = wire::decode(payload_of(wire::encode(frame).view()), group);
+    const auto decoded = wire::decode(encode_message(from, member(1), message), group);
     if (const auto* arrived = std::get_if<wire::Frame>(&decoded)) {
         message = std::get<wire::RaftFrame>(arrived->body).message;
         require(sound && is_sound(message), "what is not sound is no frame");
@@ -212,9 +249,8 @@ void Story::check_sent(const std::vector<Outgoing>& sent) const {
         const bool at_the_end = core_.term() >= max_term || core_.log().last_index() >= max_index;
         if (at_the_end) continue;
         require(is_sound(outgoing.message), "messages are sound");
-        const wire::Frame frame{{group, IncarnationId{1, 1}, member(1), outgoing.to},
-                                wire::RaftFrame{outgoing.message}};
-        const auto decoded = wire::decode(wire::encode(frame), group);
+        const auto decoded =
+            wire::decode(encode_message(member(1), outgoing.to, outgoing.message), group);
         require(std::holds_alternative<wire::Frame>(decoded), "messages can be decoded");
     }
 }
@@ -224,6 +260,7 @@ void Story::check_core() {
     committed_ = core_.commit_index();
     require(committed_ <= core_.log().last_index(), "what is committed is held");
     require(applied_ <= committed_, "only what is committed is applied");
+    require(core_.held_by_all() <= committed_, "only committed entries may be trimmed");
     require(core_.log().last_term() <= core_.term(), "no entry is of a later term");
     require(is_sound(core_.configuration()), "the configuration is sound");
     const bool leads = core_.role() == Role::leader;
@@ -277,23 +314,23 @@ Append Story::some_append() {
     const std::uint8_t shape = input_.byte();
     if (shape & 64) append.prev_term = near(core_.term());
     append.commit = near(core_.log().last_index());
+    if (shape & 16) append.held_by_all = append.commit;
     if (shape & 128) append.successor_rank = static_cast<std::uint32_t>(input_.number(4));
     append.sent = some_time();
     append.commit_only = (shape & 32) != 0;
     for (Index i = 1; i <= shape % 4; ++i) {
-        Entry entry;
-        entry.index = append.prev_index + i;
-        entry.term = near(append.term);
+        Run run;
+        run.index = append.prev_index + append.entries.size() + 1;
+        run.term = near(append.term);
         const std::uint8_t kind = input_.byte();
-        entry.kind = static_cast<EntryKind>(kind % 4);
-        const bool withheld = entry.kind == EntryKind::application && (kind & 4) != 0;
-        const bool carries =
-            entry.kind == EntryKind::command || entry.kind == EntryKind::application;
-        if (carries && !withheld) entry.data = Payload("x");
-        if (entry.kind == EntryKind::configuration) {
-            entry.configuration = std::make_shared<const Configuration>(some_configuration());
+        run.kind = static_cast<EntryKind>(kind % 4);
+        const bool withheld = run.kind == EntryKind::application && (kind & 4) != 0;
+        const bool carries = run.kind == EntryKind::command || run.kind == EntryKind::application;
+        if (carries && !withheld) run.data = copies_of("x", 1 + kind / 32U);
+        if (run.kind == EntryKind::configuration) {
+            run.configuration = std::make_shared<const Configuration>(some_configuration());
         }
-        append.entries.push_back(std::move(entry));
+        append.entries.append(std::move(run));
     }
     return append;
 }

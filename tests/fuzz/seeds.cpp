@@ -8,8 +8,11 @@
 #include <functional>
 
 #include "consensus/commands.h"
+#include "consensus/ordered_bytes.h"
 #include "quorate/typed.h"
+#include "tests/fuzz/fuzz.h"
 #include "tests/unit/wire/samples.h"
+#include "wire/flat_frames.h"
 #include "zookeeper/server/records.h"
 
 namespace {
@@ -32,16 +35,16 @@ std::string length_of(std::size_t size) {
 
 /// A member that is founded by others, hears one frame from a stranger and one from a founder, and
 /// lives on for a while (loop_fuzzer.cpp).
-void write_member_story(const std::string& name, const wire::Body& body) {
-    const auto heard = [](int how, const wire::Body& said) {
-        const Payload bytes = wire::encode(wire::frame_of(said));
+void write_member_story(const std::string& name, const Payload& frame) {
+    const auto heard = [](int how, const Payload& bytes) {
         return static_cast<char>(how) + length_of(bytes.size()) + bytes.str();
     };
     const wire::FoundingProposal proposal{IncarnationId{9, 9}, wire::spec(), wire::contacts(), {}};
     const std::string life =
-        heard(5, proposal) + heard(5, wire::FoundingDone{wire::founding(), true});
+        heard(5, wire::encode(wire::frame_of(proposal))) +
+        heard(5, wire::encode(wire::frame_of(wire::FoundingDone{wire::founding(), true})));
     const std::string turns = std::string(4, '\0') + "\x02" + std::string(4, '\0') + "\x04\x01\x05";
-    const std::string both = heard(5 + 32, body) + heard(5, body);
+    const std::string both = heard(5 + 32, frame) + heard(5, frame);
     write("loop", "in-" + name, std::string(1, '\0') + life + both + turns);
     write("loop", "out-" + name, std::string(1, '\0') + both + turns);
     write("loop", "alone-" + name, std::string(1, '\x01') + std::string(12, '\0') + both + turns);
@@ -53,7 +56,7 @@ void write_frames() {
     for (const wire::Body& body : wire::all_bodies()) {
         const Payload bytes = wire::encode(wire::frame_of(body));
         write("frame", std::to_string(++number), bytes.view());
-        write_member_story(std::to_string(number), body);
+        write_member_story(std::to_string(number), bytes);
         if (!std::holds_alternative<wire::RaftFrame>(body)) continue;
         // Said to a Raft core by a stranger: step 5 is a frame, 5 * 32 member 6.
         const std::string step = char(5 * 32 + 5) + length_of(bytes.size()) + bytes.str();
@@ -61,6 +64,43 @@ void write_frames() {
         write("raft", "frame-" + std::to_string(number), std::string(1, '\0') + step);
     }
     write("raft", "frames", all);
+}
+
+/// The Appends follow an empty log, so that a member accepts and applies them.
+void write_flat_frames() {
+    wire::FlatEncoder encoder;
+    const auto write_flat = [&](const std::string& kind, const raft::Message& message) {
+        const Payload bytes = encoder.encode(wire::header(), wire::RaftFrame{message}).whole();
+        const std::string name = "flat-" + kind;
+        write("frame", name, bytes.view());
+        write_member_story(name, bytes);
+        write("raft", name,
+              std::string{'\0', char(5 * 32 + 5)} + length_of(bytes.size()) + bytes.str());
+    };
+    raft::Append append;
+    append.term = 7;
+    const auto add_run = [&](raft::EntryKind kind, base::PayloadList data) {
+        append.entries.append(
+            raft::Run{append.term, append.entries.size() + 1, kind, 5, std::move(data), nullptr});
+        append.commit = append.held_by_all = append.entries.size();
+    };
+    write_flat("heartbeat", append);
+    write_flat("reply", raft::AppendReply{7, true, 102, 101, 6, true, true, base::Nanos(12)});
+
+    const auto message = [](std::uint64_t request) {
+        return consensus::OrderedMessage{member(2), request, 1'700'000'000, Payload("set point")};
+    };
+    add_run(raft::EntryKind::application, consensus::encode(message(1)));
+    write_flat("entry", append);
+    constexpr std::size_t count = 3;
+    consensus::RunEncoder run(message(2), count,
+                              count * consensus::ordered_size(message(2).data.size()));
+    for (std::size_t i = 0; i < count; ++i) run.add(message(2).data.view());
+    add_run(raft::EntryKind::application, std::move(run).finish());
+    write_flat("run", append);
+    add_run(raft::EntryKind::application, Payload());
+    add_run(raft::EntryKind::command, fuzz::copies_of(std::string(401, 'x'), count));
+    write_flat("withheld-and-long", append);
 }
 
 std::vector<consensus::Command> commands() {
@@ -361,6 +401,11 @@ void write_stories() {
                   proposal + accept(4));
         write("raft", "handed-on-" + name, first + elected + proposal + transfer + accept(2));
     }
+    // A run of 16 that the limit splits, then a compaction within it and a follower's read.
+    const std::string long_run = {8, 15 * 8, 5};
+    const std::string read = {8, char(128 + 7), 2, char(131), char(131)};
+    write("raft", "run",
+          std::string(1, '\x08') + elected + long_run + accept(2) + accept(3) + compaction + read);
     // A stranger leads, names a place far down the order of succession, and dies.
     for (const int choice : {0, 1}) {
         write("raft", "far-successor-" + std::to_string(choice),
@@ -379,6 +424,7 @@ int main(int count, char** arguments) {
     if (count != 2) return 64;
     room = arguments[1];
     write_frames();
+    write_flat_frames();
     write_commands_and_states();
     write_machine_commands_and_states();
     write_texts();
