@@ -60,6 +60,8 @@ enum class Branch : std::uint8_t {
     conflict_hint_term,
     proposal_overwritten,
     proposal_pushed_back,
+    run_proposed,
+    run_split_by_limit,
     command_repeated,
     // snapshots
     compacted,
@@ -103,6 +105,7 @@ enum class Branch : std::uint8_t {
     // clients
     read_through_log,
     read_by_index,
+    read_with_confirmation,
     read_lost,
     outcome_unknown,
     request_abandoned,

@@ -31,6 +31,8 @@ struct Request {
     std::uint64_t number = 0;  ///< of the client's operations
     Command command;
     ReadBy read_by = ReadBy::log;
+    MemberId forwarded_by = {};         ///< the follower that has forwarded this read, if any
+    raft::HeldEntry confirmation = {};  ///< that follower's Raft::confirmation()
 };
 
 /// What becomes of it there.

@@ -118,6 +118,9 @@ Profile draw_profile(std::uint64_t seed) {
     draw_clients(random, profile);
     // One seed in six is of leaders that are busy whatever they commit.
     if (seed % 6 == 3) profile.busy_rate = 1;
+    // No pinned seed has one of these remainders.
+    profile.has_runs = seed % 9 == 0 || seed % 9 == 2;
+    profile.reads_via_followers = seed % 9 == 2 || seed % 9 == 6;
     return profile;
 }
 
@@ -132,6 +135,8 @@ std::string Profile::describe() const {
     if (witness) text += ", one witness";
     if (priorities) text += ", priorities";
     if (busy_rate == 1) text += ", busy leaders";
+    if (has_runs) text += ", runs";
+    if (reads_via_followers) text += ", reads via followers";
     if (change_gap > Nanos(0)) text += ", a change every " + ms(change_gap);
     if (transfer_gap > Nanos(0)) text += ", a transfer every " + ms(transfer_gap);
     if (compact_gap > Nanos(0)) text += ", a compaction every " + ms(compact_gap);

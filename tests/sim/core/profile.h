@@ -91,6 +91,8 @@ struct Profile {
     std::uint32_t reads_of_8 = 4;
     Nanos patience{};  ///< until a client asks elsewhere
     bool abandons = false;
+    bool has_runs = false;             ///< leaders propose some commands within a run of others
+    bool reads_via_followers = false;  ///< followers forward reads with Raft::confirmation()
 
     std::string describe() const;
 };

@@ -32,6 +32,14 @@ std::optional<Command> Command::decode(const Payload& bytes) {
     return Command{static_cast<Kind>(words[0]), words[1], words[2], words[3], words[4]};
 }
 
+base::PayloadList encode_run(std::span<const Command> commands) {
+    const std::size_t bytes = commands.front().encode().size();
+    base::PayloadList::Builder builder(commands.size(), commands.size() * bytes);
+    for (const Command& command : commands)
+        builder.add(command.encode().view().copy(builder.end(), bytes));
+    return std::move(builder).finish();
+}
+
 Registers::Answer Registers::apply(const Command& command) {
     for (const Word word : {command.client, command.serial, command.key, command.value}) {
         digest_ = (digest_ ^ word) * 0x9e3779b97f4a7c15ULL;

@@ -8,9 +8,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "base/payload_list.h"
 #include "quorate/events.h"
 #include "raft/state.h"
 #include "tests/sim/core/history.h"
@@ -27,7 +29,12 @@ struct Command {
 
     Payload encode() const;
     static std::optional<Command> decode(const Payload& bytes);
+    /// Returns a command that changes only the digest, because its serial is 0.
+    static Command filler(std::uint64_t key) { return {.client = 99, .key = key}; }
 };
+
+/// `commands` must not be empty.
+base::PayloadList encode_run(std::span<const Command> commands);
 
 class Registers {
 public:

@@ -72,10 +72,11 @@ void revert_one_member(World& world, std::uint64_t seed) {
         if (is_mute) world.network().cut(node.number, other->number);
     }
     world.revert(node, image);
-    for (auto count = random.below(12); count > 0; --count) {
-        world.act(node, [&](raft::Raft& raft, Moment now) {
-            (void)raft.propose(now, Command{.client = 99, .key = count}.encode());
-        });
+    for (auto count = random.below(12); count > 0;) {
+        std::vector<Command> run(profile.has_runs ? 1 + random.below(count) : 1);
+        for (Command& command : run) command = Command::filler(count--);
+        world.act(node,
+                  [&](raft::Raft& raft, Moment now) { (void)raft.propose(now, encode_run(run)); });
     }
     run_for(random.between(1ms, 3 * profile.election_max));
     world.network().mend_all();

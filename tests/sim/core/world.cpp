@@ -175,6 +175,7 @@ void World::revert(Node& node, const Node::Image& image) {
     hit(image.raft.role() == raft::Role::leader ? Branch::leader_reverted
                                                 : Branch::follower_reverted);
     checks_.ended(node);
+    ++reverts_;
     drop_requests(node, true);
     node.reads.clear();
     node.inbox.clear();

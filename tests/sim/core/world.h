@@ -88,6 +88,9 @@ private:
     void receive(Node& node, Moment now, Arrival& arrival);
     void receive(Node& node, Moment now, const Delivery& delivery);
     void receive(Node& node, Moment now, const Request& request);
+    void forward_read(const Node& node, Moment now, Request request);
+    void propose(Node& node, Moment now, const Request& request);
+    std::size_t draw_run_length();
     void receive(Node& node, Moment now, const Proof& proof);
     void receive(Node& node, Moment now, const Suspicion& suspicion);
     void note_step_down(Node& node, raft::Role role, Term term, bool handing_on, bool stalled);
@@ -119,6 +122,7 @@ private:
     std::vector<std::unique_ptr<Node>> nodes_;
     Life lives_ = 0;
     std::uint64_t reads_ = 0;
+    std::uint64_t reverts_ = 0;
 };
 
 }  // namespace quorate::sim::core

@@ -127,7 +127,7 @@ void World::apply(Node& node, const raft::Entry& entry) {
         QUORATE_CHECK(command.has_value(), "a command can be read");
         const Registers::Answer result = node.machine.apply(*command);
         told.value = result.value;
-        if (result.repeated) hit(Branch::command_repeated);
+        if (result.repeated && command->serial != 0) hit(Branch::command_repeated);
         if (!result.known) told.kind = Answer::Kind::unknown;
     }
     checks_.applied(node, entry);

@@ -107,25 +107,59 @@ void World::receive(Node& node, Moment now, const Delivery& delivery) {
 void World::receive(Node& node, Moment now, const Request& request) {
     raft::Raft& raft = *node.raft;
     if (raft.role() != raft::Role::leader) {
+        if (profile_.reads_via_followers && request.read_by != ReadBy::log &&
+            !request.forwarded_by && raft.leader())
+            return forward_read(node, now, request);
         return answer(request, {.kind = Answer::Kind::not_leader, .leader = raft.leader()});
     }
-    if (request.read_by != ReadBy::log) {
-        node.reads.push_back({request, ++reads_, std::nullopt, now.elapsed});
-        if (!raft.read(now, reads_)) {
-            node.reads.pop_back();
-            answer(request, {.kind = Answer::Kind::would_block, .leader = {}});
-        }
-        return;
+    if (request.read_by == ReadBy::log) return propose(node, now, request);
+    if (request.confirmation.index != 0) hit(Branch::read_with_confirmation);
+    node.reads.push_back({request, ++reads_, std::nullopt, now.elapsed});
+    if (!raft.read(now, reads_, request.forwarded_by, request.confirmation)) {
+        node.reads.pop_back();
+        answer(request, {.kind = Answer::Kind::would_block, .leader = {}});
     }
+}
+
+/// The leader answers the client itself, at the index that it would send to this follower.
+void World::forward_read(const Node& node, Moment now, Request request) {
+    request.forwarded_by = node.id;
+    request.confirmation = node.raft->confirmation(now);
+    Node* const to = find(node.raft->leader());
+    // A revert ends the connection, and with it the reads in flight.
+    scheduler_.after(network_.delay(), [this, from = node.number, to, request, reverts = reverts_] {
+        if (reverts == reverts_ && !network_.is_cut(from, to->number)) arrive(*to, request);
+    });
+}
+
+/// Proposes the client's command alone, or at a random position in a run of fillers.
+void World::propose(Node& node, Moment now, const Request& request) {
+    raft::Raft& raft = *node.raft;
+    std::vector<Command> run(draw_run_length());
+    for (std::size_t i = 0; i < run.size(); ++i) run[i] = Command::filler(i);
+    const std::size_t position = run.size() > 1 ? random_.below(run.size()) : 0;
+    run[position] = request.command;
+    const Index first = raft.log().last_index() + 1;
     const bool put = request.command.kind == Command::Kind::put;
-    const Result<Index> index =
-        raft.propose(now, request.command.encode(),
-                     put ? raft::EntryKind::application : raft::EntryKind::command);
-    if (!index) {
+    const Result<Index> last = raft.propose(
+        now, encode_run(run), put ? raft::EntryKind::application : raft::EntryKind::command);
+    if (last && *last > first) hit(Branch::run_proposed);
+    if (last && *last + 1 < first + run.size()) hit(Branch::run_split_by_limit);
+    if (!last || *last < first + position) {
         hit(Branch::proposal_pushed_back);
         return answer(request, {.kind = Answer::Kind::would_block, .leader = {}});
     }
-    node.waiting.push_back({request, *index, raft.term()});
+    node.waiting.push_back({request, first + position, raft.term()});
+}
+
+/// A run may exceed an Append only slightly. Otherwise a narrow pipeline would fall ever further
+/// behind the clients' retries.
+std::size_t World::draw_run_length() {
+    if (!profile_.has_runs || now() >= profile_.chaos || !random_.one_in(3)) return 1;
+    const std::size_t bytes = std::min(profile_.max_append_bytes, profile_.max_in_flight_bytes);
+    const std::size_t per_append =
+        std::min(profile_.max_append_entries, bytes / Command{}.encode().size());
+    return 1 + random_.below(std::min<std::size_t>(per_append + 3, 40));
 }
 
 /// A refused connection proves the death of who listened there when it was asked. A durable member
