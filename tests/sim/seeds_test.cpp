@@ -37,6 +37,8 @@ TEST(Seeds, the_first_ones_keep_all_rules) {
     EXPECT_GT(total.evictions, 0u);
     EXPECT_GT(total.polls, 5 * seeds / 2);
     EXPECT_GT(total.packed, 0u);
+    EXPECT_GT(total.flat_appends, 0u);
+    EXPECT_GT(total.general_appends, 0u);
     EXPECT_GT(total.ordered, 5 * seeds / 2);
 }
 
@@ -140,9 +142,11 @@ TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
 TEST(Seeds, TheFirstSeedsWithBurstsPassAndApplyLongRuns) {
     for (const auto run : {run_seed, run_durable_seed, run_packet_seed}) {
         Counters total;
+        const bool is_volatile = run == run_seed;
         const auto is_covered = [&] {
             return total.long_follower_runs > 0 && total.long_runs > total.long_follower_runs &&
-                   total.long_command_runs > 0;
+                   total.long_command_runs > 0 && total.long_write_runs > 0 &&
+                   (total.trims > 0 || !is_volatile);
         };
         for (std::uint64_t seed = 5; total.seeds < runs(8) || !is_covered(); ++seed) {
             ASSERT_LT(seed, 300U) << total.summary();

@@ -75,6 +75,7 @@ void Referee::applied(Process& process, const raft::Entry& entry) {
         commands_.given_state(process.life, watch(process).incarnation, snapshot);
     }
     commands_.applied(process.life, entry, digest_of(entry));
+    trims_.applied(process.life, watch(process).incarnation, entry.index);
     note_opening_poll(process, entry);
     note_applied_command(process, entry);
     if (watch(process).has_joined)
@@ -190,6 +191,7 @@ void Referee::turned(Process& process) {
         look_at_group_time(process);
         if (!process.loop->finished()) check_absences(process);
         look_at_log(process);
+        check_trim(process);
         look_at_role(process);
         look_at_state(process);
         look_at_stamps(process);

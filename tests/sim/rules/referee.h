@@ -48,6 +48,7 @@
 #include "tests/sim/rules/standby_roles.h"
 #include "tests/sim/rules/state_accounted.h"
 #include "tests/sim/rules/syncs_true.h"
+#include "tests/sim/rules/trims_lose_nothing.h"
 #include "tests/sim/rules/views_followed.h"
 #include "tests/sim/rules/vote_results.h"
 #include "tests/sim/rules/voters_to_spare.h"
@@ -173,6 +174,7 @@ private:
     void look_at_founders(const Process& founder, const consensus::Founding& founding);
     void look_at_promise_on_entering(const Process& process, const Watch& seen) const;
     void look_at_log(Process& process);
+    void check_trim(const Process& process);
     void look_at_role(Process& process);
     void look_at_stamps(Process& process);
     void look_at_group_time(Process& process);
@@ -306,6 +308,7 @@ private:
     VoteResults results_;
     SenderOrder senders_;
     LossesTold losses_;
+    TrimsLoseNothing trims_;
     SyncsTrue syncs_;
     AnswersMatch answers_;
     PairWrites pair_writes_;

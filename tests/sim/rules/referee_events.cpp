@@ -82,7 +82,7 @@ void Referee::told(Process& process, const MemberJoined& event) {
 
 bool Referee::applies_leave_of_former_run(const Process& process) const {
     if (!profile_.spec.durable) return false;
-    const raft::Entry& entry = process.loop->raft()->log().at(commands_.applied_by(process.life));
+    const raft::Entry entry = process.loop->raft()->log().at(commands_.applied_by(process.life));
     const auto command = consensus::decode(entry.data);
     const auto* leave = command ? std::get_if<consensus::Leave>(&*command) : nullptr;
     return leave != nullptr && leave->run != watches_[lives_.at(leave->member)]->run;
@@ -100,9 +100,11 @@ void Referee::told(Process& process, const MemberLeft& event) {
     // taken() records no messages in a run with replayed frames.
     if (counts_messages && !profile_.replays) losses_.left(process.loop->id(), event.id);
     losses_.parted(process.loop->id(), event.id);
+    trims_.left(watch(process).incarnation, event.id);
 }
 
 void Referee::told(Process& process, const Evicted&) {
+    trims_.left(watch(process).incarnation, process.loop->id());
     losses_.parted(process.loop->id());
     watch(process).may_fail = 0;  // until it is in again
     membership_.ends(process.life);
@@ -122,6 +124,8 @@ void Referee::told(Process& process, const GroupReset& event) {
 
 void Referee::told(Process& process, const StateRestored& event) {
     watch(process).polls_lost = true;
+    trims_.restored(watch(process).incarnation, process.loop->id(),
+                    commands_.applied_by(process.life));
     commands_.given_state(process.life, watch(process).incarnation, event.index);
     if (watch(process).may_miss) return;
     membership_.begins(process.life, process.loop->id(), watch(process).incarnation, event.index);

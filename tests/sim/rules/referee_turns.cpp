@@ -199,10 +199,29 @@ void Referee::look_at_log(Process& process) {
     seen.commits_seen = std::min(seen.commits_seen, changed - 1);
     const raft::Index from = std::max(seen.commits_seen + 1, log.first_index());
     for (raft::Index index = from; index <= raft.commit_index(); ++index) {
-        const raft::Entry& entry = log.at(index);
+        const raft::Entry entry = log.at(index);
         committed_.committed(incarnation, entry, digest_of(entry));
     }
     seen.commits_seen = raft.commit_index();
+}
+
+void Referee::check_trim(const Process& process) {
+    if (profile_.spec.durable) return;
+    const auto trim = trims_.find_trim(process.life, watch(process).incarnation,
+                                       process.loop->raft()->log(), profile_.compaction);
+    if (!trim) return;
+    ++counters_.trims;
+    for (const auto& [id, life] : lives_) {
+        const Process* other = watches_[life]->process;
+        // A witness receives no ordered messages.
+        if (other == nullptr || other->loop->id() != id ||
+            other->incarnation() != trim->incarnation ||
+            profile_.role_of(other->node) == Role::witness)
+            continue;
+        if (process.loop->machine()->find_member(id) != nullptr &&
+            other->loop->machine()->find_member(id) != nullptr)
+            trims_.held(*trim, id, other->loop->raft()->log().last_index());
+    }
 }
 
 void Referee::look_at_role(Process& process) {

@@ -1,9 +1,10 @@
-// The dimension `runs`: while the faults last, components submit bursts of ordered messages and
-// commands, which the members handle in runs. It uses its own random stream.
+// The dimension `runs`: while the faults last, components submit bursts of ordered messages,
+// commands and registry writes, which the members handle in runs. It uses its own random stream.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "tests/sim/world/faults.h"
@@ -27,6 +28,9 @@ public:
 private:
     std::vector<std::size_t> draw_sizes();
     void submit(const std::vector<std::size_t>& sizes);
+    /// Returns what it has submitted, for the trace.
+    std::string submit_messages(Process& process, const std::vector<std::size_t>& sizes);
+    io::SendTransaction draw_write(std::size_t bytes);
 
     World& world_;
     Workload& workload_;

@@ -73,6 +73,10 @@ struct Counters {
         0;  ///< times that a member applied `long_run` or more entries as a run
     std::uint64_t long_follower_runs = 0;
     std::uint64_t long_command_runs = 0;
+    std::uint64_t long_write_runs = 0;  ///< as many registry writes that arrived as one run
+    std::uint64_t flat_appends = 0;     ///< Appends with entries that arrived as flat frames
+    std::uint64_t general_appends = 0;  ///< the other Appends with entries
+    std::uint64_t trims = 0;            ///< see trims_lose_nothing.h
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
     std::uint64_t exempt_max_voters = 0;

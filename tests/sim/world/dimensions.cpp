@@ -255,6 +255,11 @@ std::optional<Dimensions> parse_dimensions(std::string_view text) {
 
 void draw_run_limits(Profile& profile, std::uint64_t seed) {
     if (!profile.dimensions.runs) return;
+    // These have their own stream, from which the pinned seeds draw neither.
+    base::Random later(seed ^ 0x7219500ULL);
+    profile.has_write_bursts = later.one_in(2);
+    if (later.one_in(2)) profile.compaction.trim_after_bytes = later.below(20'000);
+
     base::Random random(seed ^ 0x11a175ULL);
     MemberOptions& member = profile.member;
     if (random.one_in(3)) member.mailbox_commands = 32 + random.below(200);

@@ -61,7 +61,8 @@ std::optional<Dimensions> parse_dimensions(std::string_view text);
 /// Enables a random subset of `allowed` in `profile`, and draws their parameters. Never enables
 /// `operator` or `state`, which have profiles of their own (mistakes.h, large_state.h).
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed);
-/// Lowers some of the limits that split runs, if `profile` has the dimension `runs`.
+/// Lowers some of the limits that split runs, and decides whether registry writes come in bursts,
+/// if `profile` has the dimension `runs`.
 void draw_run_limits(Profile& profile, std::uint64_t seed);
 /// Returns whether the seed enables the dimension `operator`.
 bool has_mistake(std::uint64_t seed, Dimensions allowed);

@@ -119,6 +119,7 @@ struct Profile {
     bool submits_as_leader = false;  ///< If true, replicas also call submit_as_leader().
     /// If true, replicas and mirrors have the default `required_for_lease`. Pinned seeds lack that.
     bool lease_needs_data = false;
+    bool has_write_bursts = false;  ///< If true, the dimension `runs` covers registry writes too.
 
     /// Returns whether the run ends with the phase of incidents.h.
     bool has_incidents() const { return spec.durable && (dimensions.fleet || dimensions.disks); }

@@ -7,6 +7,7 @@
 #include "storage/startup.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "wire/codec.h"
+#include "wire/prefix.h"
 
 namespace quorate::sim {
 
@@ -355,17 +356,26 @@ void World::set_reading(Process& process, bool reading) {
 void World::receive(Life life, io::TransportEvent event) {
     Process* process = find(life);
     if (process == nullptr) return;
-    if (auto* frame = std::get_if<io::FrameArrived>(&event)) count_if_packed(frame->bytes);
+    if (auto* frame = std::get_if<io::FrameArrived>(&event)) count_if_append(frame->bytes);
     process->inputs.arrived.push_back(std::move(event));
     if (stopped(process->node)) return;
     plan_turn(*process, scheduler_.now() + random_.between(5us, 50us));
 }
 
-void World::count_if_packed(const Payload& bytes) {
+void World::count_if_append(const Payload& bytes) {
     const auto decoded = wire::decode(bytes, group_);
     const auto* frame = std::get_if<wire::Frame>(&decoded);
     const auto* raft = frame != nullptr ? std::get_if<wire::RaftFrame>(&frame->body) : nullptr;
-    if (raft != nullptr && raft->is_packed) ++counters_.packed;
+    const auto* append = raft != nullptr ? std::get_if<raft::Append>(&raft->message) : nullptr;
+    if (append == nullptr || append->entries.empty()) return;
+    if (raft->is_packed) ++counters_.packed;
+    ++(bytes.view().starts_with(wire::prefix) ? counters_.general_appends : counters_.flat_appends);
+    for (const raft::Run& run : append->entries.runs()) {
+        if (run.size() < Counters::long_run) continue;
+        const auto first = consensus::decode(run.data.at(0));
+        if (first && std::holds_alternative<consensus::ChangeRegistry>(*first))
+            ++counters_.long_write_runs;
+    }
 }
 
 /// The probe sees all entries of a run before the state machine applies the first. So an entry

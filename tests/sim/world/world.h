@@ -164,7 +164,7 @@ private:
 
     io::LogStore::Stored open_disk(Node node, Process& process, const MemberOptions& member);
     void receive(Life life, io::TransportEvent event);
-    void count_if_packed(const Payload& bytes);
+    void count_if_append(const Payload& bytes);
     void count_if_in_long_run(Process& process, const raft::Entry& entry);
     void plan_turn(Process& process, Nanos when);
     void turn(Process& process);
