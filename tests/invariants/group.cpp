@@ -126,7 +126,7 @@ void Rivals::check_invariants() const {
 
 void Retries::check_invariants() const {
     QUORATE_CHECK(
-        unknown_.empty() ? bytes_ == 0 : bytes_ >= unknown_.begin()->second.command.size(),
+        unknown_.empty() ? bytes_ == 0 : bytes_ >= unknown_.begin()->second.commands.bytes(),
         "Retries: the byte count follows the kept commands");
     QUORATE_CHECK(unknown_.size() <= 1 || (unknown_.size() <= most && bytes_ <= most_bytes),
                   "Retries: the kept commands are bounded");

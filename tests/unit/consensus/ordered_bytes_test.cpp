@@ -85,27 +85,29 @@ base::PayloadList encode_messages(const OrderedMessage& first,
     return std::move(encoder).finish();
 }
 
-TEST(RunEncoder, SharesOneBufferAndWritesTheBytesOfSingleMessages) {
+TEST(RunEncoder, StoresOneHeaderAndYieldsTheBytesOfSingleMessages) {
     OrderedMessage message{MemberId{1, 2}, 7, 3, {}};
     const std::vector<std::string> data{"abc", "", "twelve bytes"};
     const base::PayloadList encoded = encode_messages(message, data);
     for (std::size_t i = 0; i < data.size(); ++i, ++message.request) {
         message.data = Payload(data[i]);
         EXPECT_EQ(encoded.at(i), encode_by_schema(message));
-        EXPECT_EQ(encoded.at(i).owner(), encoded.at(0).owner());
     }
+    EXPECT_EQ(encoded.stored().size(), encoded.bytes() - 2 * head_of_run.bytes);
 }
 
 TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
     const base::PayloadList run =
         encode_messages({MemberId{1, 2}, 7, 0, {}}, {"a", "", "nine byte"});
-    EXPECT_TRUE(continues_run(run.view(0), run.view(2), 2));
-    EXPECT_FALSE(continues_run(run.view(0), run.view(2), 1)) << "it is not the next message";
-    EXPECT_TRUE(RunTail(payload_list_of({run.at(0).str(), run.at(2).str()}), 0).empty());
-    EXPECT_EQ(RunTail(run, 1).size(), 1U);
-    EXPECT_TRUE(RunTail(run, 2).empty());
-    EXPECT_EQ(encoded_bytes_of(run.bytes().view(), 2), run.bytes_before(2));
-    RunTail tail(run, 0);
+    const std::vector<std::string> whole = elements_of(run);
+    EXPECT_TRUE(continues_run(whole[0], whole[2], 2));
+    EXPECT_FALSE(continues_run(whole[0], whole[2], 1)) << "it is not the next message";
+    EXPECT_TRUE(RunTail(payload_list_of(whole)).empty()) << "the list has no common head";
+    EXPECT_EQ(RunTail(run.part(1, 2)).size(), 1U);
+    EXPECT_TRUE(RunTail(run.part(2, 1)).empty());
+    EXPECT_TRUE(RunTail(encode_messages({MemberId{1, 2}, ~0ULL, 0, {}}, {"a", "b"})).empty())
+        << "the request numbers wrap around";
+    RunTail tail(run);
     ASSERT_EQ(tail.size(), 2U);
     EXPECT_EQ(tail.data_bytes(), 9U);
     EXPECT_EQ(tail.pop_front(), "");
@@ -116,12 +118,18 @@ TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
 TEST(RunTail, RejectsAMessageWhoseHeaderDiffersInAnyBit) {
     const std::string data(8, 'x');
     const base::PayloadList run = encode_messages({MemberId{1, 2}, 7, 0, {}}, {data, data});
-    ASSERT_EQ(RunTail(payload_list_of(elements_of(run)), 0).size(), 1U);
+    ASSERT_TRUE(continues_run(run.at(0).view(), run.at(1).view(), 1));
     for (std::size_t bit = 0; bit < 8 * ordered_head_bytes; ++bit) {
         std::vector<std::string> both = elements_of(run);
         both[1][bit / 8] = static_cast<char>(both[1][bit / 8] ^ 1 << bit % 8);
-        EXPECT_TRUE(RunTail(payload_list_of(both), 0).empty()) << bit;
         EXPECT_FALSE(continues_run(both[0], both[1], 1)) << bit;
+    }
+    for (std::size_t bit = 0; bit < 64; ++bit) {
+        std::string stored = run.stored().str();
+        char& of_pointer = stored[run.bytes(0, 1) + bit / 8];
+        of_pointer = static_cast<char>(of_pointer ^ 1 << bit % 8);
+        const auto list = base::PayloadList::from(Payload(stored), run.starts(), run.head());
+        EXPECT_TRUE(RunTail(list.value()).empty()) << bit;
     }
 }
 
@@ -136,7 +144,7 @@ TEST(RunTail, HoldsOnlyTheCommandsOfOneMachine) {
         const base::PayloadList run =
             encode_messages({.from = {1, 2}, .request = 7, .data = {}, .for_machine = true},
                             {addressed(first), addressed(second)});
-        return !RunTail(run, 0).empty();
+        return !RunTail(run).empty();
     };
     EXPECT_TRUE(continues("meter", "meter"));
     EXPECT_FALSE(continues("meter", "valve"));

@@ -6,7 +6,6 @@
 
 #include "base/random.h"
 #include "tests/unit/consensus/group_story.h"
-#include "tests/unit/payload_lists.h"
 
 namespace quorate::consensus {
 namespace {
@@ -117,9 +116,9 @@ TEST(SeenRequests, MarksOneRequestOfARangeAsRejected) {
 
 /// Returns runs of messages and commands, with gaps, duplicates, retries and a sender outside the
 /// roster.
-base::PayloadList draw_runs(base::Random& random) {
-    std::vector<std::string> log;
-    for (std::uint64_t serial = 1000; log.size() < 2000;) {
+std::vector<base::PayloadList> draw_runs(base::Random& random) {
+    std::vector<base::PayloadList> log;
+    for (std::uint64_t serial = 1000; log.size() < 500;) {
         if (random.one_in(3)) serial = serial + random.below(9) - 5;
         if (random.one_in(100)) serial += SeenRequests::window;
         OrderedMessage first{
@@ -132,9 +131,11 @@ base::PayloadList draw_runs(base::Random& random) {
         const std::uint64_t count = 1 + random.below(20);
         RunEncoder encoder(first, count, count * ordered_size(data.size()));
         for (std::uint64_t i = 0; i < count; ++i, ++serial) encoder.add(data);
-        std::ranges::copy(elements_of(std::move(encoder).finish()), std::back_inserter(log));
+        const base::PayloadList run = std::move(encoder).finish();
+        for (std::size_t from = 0; from < run.count(); from += log.back().count())
+            log.push_back(run.part(from, 1 + random.below(run.count() - from)));
     }
-    return payload_list_of(log);
+    return log;
 }
 
 /// Returns one line for each message that `effects` report.
@@ -161,29 +162,28 @@ std::vector<std::string> outcomes_in(const Effects& effects) {
 
 TEST(Runs, HaveTheSameResultAsTheirEntriesWhereverTheyAreSplit) {
     base::Random random(7);
-    const base::PayloadList log = draw_runs(random);
+    const std::vector<base::PayloadList> log = draw_runs(random);
     StateMachine singly = GroupStory(3).machine;
     (void)singly.apply(98, encode(RaiseLevel{level_of_exactly_once}));
     (void)singly.apply(99, encode(ControlMachine{member(1), "meter", ControlMachine::Step::open}));
     StateMachine in_runs = singly;
     std::size_t following = 0;
-    for (std::size_t next = 0; next < log.count();) {
-        std::size_t most = 1;
-        while (next + most < log.count() && !random.one_in(8)) ++most;
-        const RunTail tail(log.part(0, next + most), next);
-        const std::size_t end = next + 1 + tail.size();
+    std::uint64_t index = 100;
+    for (const base::PayloadList& run : log) {
+        const RunTail tail(run);
+        ASSERT_EQ(tail.size(), run.count() - 1);
         following += tail.size();
         const std::vector<std::string> outcomes =
-            outcomes_in(in_runs.apply(100 + next, log.at(next), tail));
+            outcomes_in(in_runs.apply(index, run.at(0), tail));
         std::vector<std::string> expected;
-        for (; next < end; ++next)
-            std::ranges::copy(outcomes_in(singly.apply(100 + next, log.at(next))),
+        for (std::size_t i = 0; i < run.count(); ++i)
+            std::ranges::copy(outcomes_in(singly.apply(index++, run.at(i))),
                               std::back_inserter(expected));
         ASSERT_EQ(outcomes, expected);
         ASSERT_EQ(in_runs.serialize(), singly.serialize());
         if (random.one_in(20)) in_runs = *StateMachine::restore(in_runs.serialize());
     }
-    EXPECT_GT(following, log.count() / 2);
+    EXPECT_GT(following, log.size());
     EXPECT_GT(singly.user_machines().find("meter")->commands.end(), 0U);
 }
 

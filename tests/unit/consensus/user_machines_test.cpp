@@ -50,7 +50,7 @@ protected:
         for (const OrderedMessage& each : messages) encoder.add(each.data.view());
         const base::PayloadList run = std::move(encoder).finish();
         const Payload first = run.at(0);
-        const RunTail tail(run, 0);
+        const RunTail tail(run);
         EXPECT_EQ(tail.size() + 1, bodies.size());
         std::string results;
         for (const Effect& effect : group.machine.apply(group.index + 1, first, tail)) {

@@ -19,7 +19,7 @@ inline io::MessageRun run_of(const std::vector<std::string>& data, RequestId req
     consensus::RunEncoder encoder(message, data.size(), bytes);
     for (const std::string& each : data) encoder.add(each);
     const base::PayloadList encoded = std::move(encoder).finish();
-    const consensus::RunTail tail(encoded, 0);
+    const consensus::RunTail tail(encoded);
     const bool is_run =
         consensus::read_ordered_bytes(encoded.at(0), message) && tail.size() + 1 == data.size();
     QUORATE_CHECK(is_run, "the messages of one RunEncoder form a run");

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "raft/validate.h"
+#include "tests/protocol/kept_bytes.h"
 #include "tests/unit/payload_lists.h"
 #include "tests/unit/wire/samples.h"
 
@@ -72,13 +73,30 @@ TEST(FlatFrames, CarryEveryFieldAndNoneOfThePreviousFrame) {
     raft::Append heartbeat;
     heartbeat.term = 1;
     FlatEncoder encoder;
-    for (const RaftFrame& full : {RaftFrame{append_of_runs()}, reply_with_every_field()}) {
+    const Tick tick{base::Nanos(1), base::Nanos(2), base::Nanos(3), base::Nanos(4)};
+    const base::PayloadList plain = payload_list_of({"a counter and more", "rest"});
+    const auto with_head = base::PayloadList::from(plain.stored(), plain.starts(), {9, 1});
+    for (const RaftFrame& full :
+         {RaftFrame{append_of_runs(with_head.value()), tick}, reply_with_every_field()}) {
         ASSERT_TRUE(can_be_flat(full));
         const Header from = header_with_every_field();
         expect_decodes_to(encoder.encode(from, full), {from, full});
     }
     for (const RaftFrame& bare : {RaftFrame{heartbeat}, RaftFrame{raft::AppendReply{}}})
         expect_decodes_to(encoder.encode(header(), bare), frame_of(bare));
+}
+
+TEST(FlatFrames, OfLevel9DecodeToTheirOriginalValues) {
+    const Tick tick{base::Nanos(1), base::Nanos(2), base::Nanos(3), base::Nanos(4)};
+    const base::PayloadList plain = payload_list_of({"a counter and more", "rest"});
+    const auto with_head = base::PayloadList::from(plain.stored(), plain.starts(), {9, 1});
+    const std::vector<RaftFrame> frames{{append_of_runs(with_head.value()), tick},
+                                        reply_with_every_field()};
+    const std::vector<std::string> kept = kept_bytes(
+        "9/flat_frames.txt", {flat_bytes_of(frames[0]).str(), flat_bytes_of(frames[1]).str()});
+    ASSERT_EQ(kept.size(), frames.size());
+    for (std::size_t i = 0; i < kept.size(); ++i)
+        expect_decodes_to(Payload(kept[i]), {header_with_every_field(), frames[i]});
 }
 
 TEST(FlatFrames, KeepRunsThatTheOrdinaryEncodingSplits) {
@@ -104,7 +122,7 @@ TEST(FlatFrames, ReferToALongLastRunOnlyIfItOwnsItsBuffer) {
         const base::PayloadList owned = payload_list_of({"first", data});
         const RaftFrame referring{append_of_runs(owned)};
         const base::OutgoingFrame sent = encoder.encode(header(), referring);
-        EXPECT_TRUE(sent.rest.view().data() == owned.bytes().view().data());
+        EXPECT_TRUE(sent.rest.view().data() == owned.stored().view().data());
         expect_decodes_to(sent, frame_of(referring));
 
         const RaftFrame copying{append_of_runs(Payload(data, nullptr))};
@@ -120,7 +138,6 @@ TEST(FlatFrames, ExcludeWhatNeedsAPointer) {
     ballots.prev_index += 2;
     ballots.prev_term = 7;
     EXPECT_FALSE(can_be_flat(ballots));
-    EXPECT_FALSE(can_be_flat(RaftFrame{append_of_runs(), Tick{}}));
     EXPECT_FALSE(can_be_flat(RaftFrame{.message = raft::AppendReply{}, .clock = ClockReport{}}));
     EXPECT_FALSE(can_be_flat(RaftFrame{.message = raft::AppendReply{}, .wall = WallSample{}}));
     EXPECT_FALSE(can_be_flat(RaftFrame{raft::TimeoutNow{7}}));
@@ -169,9 +186,11 @@ void expect_rejected_or_sound(const Payload& bytes) {
     const auto* with_entries = std::get_if<raft::Append>(&message);
     if (with_entries == nullptr) return;
     const std::string_view all = bytes.view();
-    for (const raft::Entry& entry : with_entries->entries) {
-        const std::string_view data = entry.data.view();
+    for (auto entry = with_entries->entries.begin(); entry != with_entries->entries.end();
+         ++entry) {
+        const std::string_view data = entry.run().data.stored_view(entry.offset());
         EXPECT_TRUE(data.size() <= all.size() && all.find(data) != std::string_view::npos);
+        EXPECT_EQ(entry->data.size(), entry.data_bytes());
     }
 }
 

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 PendingRequest pending(RequestId component_request, std::size_t bytes = 10) {
     return {.component_request = component_request,
             .term = 1,
-            .command = Payload(std::string(bytes, 'x'))};
+            .commands = Payload(std::string(bytes, 'x'))};
 }
 
 TEST(Retries, AreFoundByTheOriginalOrTheLatestRequestId) {
