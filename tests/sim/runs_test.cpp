@@ -124,21 +124,21 @@ TEST_F(TrimmingTrio, APausedFollowerReceivesEveryOrderedMessage) {
 }
 
 TEST(TrimsLoseNothing, DetectsASnapshotInPlaceOfATrimmedEntry) {
-    const IncarnationId incarnation{1, 1};
+    const IncarnationId of_group{1, 1};
     const MemberId current{1, 2};
     const MemberId lagging{1, 3};
     TrimsLoseNothing rule;
     raft::Log log(std::make_shared<raft::Snapshot>());
     for (raft::Index index = 1; index <= 9; ++index) {
         log.append(raft::Run{1, index, raft::EntryKind::application, 0, Payload("x"), nullptr});
-        rule.applied(1, incarnation, index);
+        rule.applied(1, of_group, index);
     }
     const auto compact = [&](raft::Index index, std::size_t keep) {
         auto snapshot = std::make_shared<raft::Snapshot>();
         snapshot->index = index;
         snapshot->term = 1;
         log.compact(std::move(snapshot), keep);
-        return rule.find_trim(1, incarnation, log, {.keep_entries = 2});
+        return rule.find_trim(1, of_group, log, {.keep_entries = 2});
     };
     EXPECT_FALSE(compact(5, 2));
     const TrimsLoseNothing::Trim trim = compact(9, 1).value();
@@ -148,12 +148,12 @@ TEST(TrimsLoseNothing, DetectsASnapshotInPlaceOfATrimmedEntry) {
     rule.held(trim, current, 8);
     rule.held(trim, lagging, 7);
     const auto restore = [&](MemberId member, raft::Index applied) {
-        return violated_rule([&] { rule.restored(incarnation, member, applied); });
+        return violated_rule([&] { rule.restored(of_group, member, applied); });
     };
     EXPECT_EQ(restore(current, 7), "none");
     EXPECT_EQ(restore(lagging, 8), "none");
     EXPECT_NE(restore(lagging, 7), "none");
-    rule.left(incarnation, lagging);
+    rule.left(of_group, lagging);
     EXPECT_EQ(restore(lagging, 7), "none");
 }
 
