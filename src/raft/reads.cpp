@@ -24,8 +24,9 @@ Result<> Raft::read(Moment now, std::uint64_t read, MemberId from, const HeldEnt
     }
     // The confirmation proves what a reply to a heartbeat would: the follower knew of no later
     // term, and held no entry that a reverted leader lacks or does not know to be committed.
+    // While entries are uncommitted, a round commits them, so that the read includes them.
     const auto confirms = [&](MemberId id) { return id == options_.self || id == from; };
-    if (confirmation.term == hard_state_.term && confirmation.index <= commit_index_ &&
+    if (confirmation.term == hard_state_.term && commit_index_ == log_.last_index() &&
         established() && log_.term_at(confirmation.index) && !is_dead(from) &&
         confirmation.token == options_.token &&
         confirmation.checksum == log_.checksum_at(confirmation.index) &&

@@ -210,12 +210,12 @@ void write_tick(capn::Tick::Builder to, const Tick& tick) {
     to.setAskedNs(tick.asked.count());
     to.setHeardNs(tick.heard.count());
     to.setHasMedian(tick.median.has_value());
-    if (!tick.median) return;
-    to.setIsTai(tick.wall_clock == ActionClock::tai);
-    to.setMedianOffsetNs(tick.median->offset.count());
-    to.setMedianErrorNs(tick.median->error.count());
-    to.setMedianSpreadNs(tick.median->spread.count());
-    to.setMedianScatterNs(tick.median->scatter.count());
+    const base::ClockMedian median = tick.median.value_or(base::ClockMedian{.error = {}});
+    to.setIsTai(tick.median && tick.wall_clock == ActionClock::tai);
+    to.setMedianOffsetNs(median.offset.count());
+    to.setMedianErrorNs(median.error.count());
+    to.setMedianSpreadNs(median.spread.count());
+    to.setMedianScatterNs(median.scatter.count());
 }
 
 }  // namespace quorate::wire

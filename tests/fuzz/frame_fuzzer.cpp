@@ -77,11 +77,19 @@ struct Promised {
         require(raft::is_sound(m.message), "a Raft message is sound");
         if (const auto* append = std::get_if<raft::Append>(&m.message)) {
             require(append->entries.size() <= limits.entries, "entries are within their limit");
-            for (const raft::Entry& entry : append->entries) {
+            for (auto next = append->entries.begin(); next != append->entries.end(); ++next) {
+                const raft::Entry entry = *next;
+                const base::PayloadList& run = next.run().data;
                 // The decoder builds a no-op's data from an integer field of the frame.
                 if (entry.token() != 0) {
                     require(entry.data.view() == raft::noop_data(entry.token()).view(),
                             "a no-op holds only its token");
+                } else if (run.head().bytes > 0) {
+                    // Such an entry is a copy, of the run's head and of its own part.
+                    payload(run.stored());
+                    require(entry.data.size() == next.data_bytes() &&
+                                entry.data.view().ends_with(run.stored_view(next.offset())),
+                            "an entry ends with its part of the run");
                 } else if (m.is_packed && !within(entry.data, bytes)) {
                     ballot(entry.data);
                 } else {

@@ -369,11 +369,6 @@ void Registry::Impl::publish_watched_paths() {
 /// session's lease has expired or become valid. The caller must then recheck the locks, because a
 /// lock is held only while the session's lease is valid. Budgets also follow the group's size.
 bool Registry::Impl::session_has_changed() {
-    // Without listeners, save the clock readings. The first listener then counts as a change.
-    if (backend_->listeners.empty()) {
-        checked_session_.reset();
-        return false;
-    }
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
     const std::tuple now(number, backend_->elapsed() < published_.session().until(number),
                          published_.session().revoked(), published_.session().group_size());

@@ -199,6 +199,8 @@ void LogSubsystem::on_heartbeat() {
 void LogSubsystem::run() {
     if (!group_.raft) return;
     lag_->on_turn(watch_.leader_heard_at());
+    // Earlier commands reach the leader before a query, so that the sync usually covers them.
+    forward();
     syncs_->on_turn();
 }
 

@@ -37,7 +37,7 @@ bool Adoption::has_writes() const {
     // A snapshot does not show what its requests were.
     if (log.snapshot()->index > 0 && !group_.machine->seen_requests().all().empty()) return true;
     for (raft::Index index = log.first_index(); index <= log.last_index(); ++index) {
-        if (log.at(index).kind != raft::EntryKind::application) continue;
+        if (log.find(index).run().kind != raft::EntryKind::application) continue;
         const auto command = consensus::decode(log.at(index).data);
         if (command && std::holds_alternative<consensus::OrderedMessage>(*command)) return true;
     }

@@ -140,12 +140,11 @@ Index read_without_round(Solo& leader, std::uint64_t from, const HeldEntry& conf
     return reader.ready.empty() ? 0 : reader.ready[0].index;
 }
 
-TEST(Reads, NeedNoRoundOnlyIfAVoterConfirmsACommittedEntryOfThisLeader) {
+TEST(Reads, NeedNoRoundOnlyIfAVoterConfirmsAnEntryAndAllEntriesAreCommitted) {
     Solo solo(timing(1), founding(members({1, 2, 3}), members({4})));
     solo.establish();
     const Index committed = solo.propose();
     solo.acknowledge(2);
-    const Index uncommitted = solo.propose();
     const HeldEntry valid = confirmation_at(solo, committed);
     EXPECT_EQ(read_without_round(solo, 2, valid), committed);
     EXPECT_EQ(read_without_round(solo, 3, confirmation_at(solo, 1)), committed);
@@ -156,13 +155,15 @@ TEST(Reads, NeedNoRoundOnlyIfAVoterConfirmsACommittedEntryOfThisLeader) {
     EXPECT_EQ(read_without_round(solo, 2, {index, term - 1, token, checksum}), 0U);
     EXPECT_EQ(read_without_round(solo, 2, {index, term, token + 1, checksum}), 0U);
     EXPECT_EQ(read_without_round(solo, 2, {index, term, token, checksum + 1}), 0U);
-    EXPECT_EQ(read_without_round(solo, 2, confirmation_at(solo, uncommitted)), 0U);
     EXPECT_EQ(read_without_round(solo, 4, valid), 0U) << "a learner";
     solo.raft.compact(committed, Payload("state"), 0);
     EXPECT_EQ(read_without_round(solo, 2, confirmation_at(solo, 1)), 0U) << "a compacted entry";
     EXPECT_EQ(read_without_round(solo, 3, valid), committed);
     solo.raft.declare_dead(solo.now, member(3));
     EXPECT_EQ(read_without_round(solo, 3, valid), 0U);
+    EXPECT_EQ(read_without_round(solo, 2, valid), committed);
+    solo.propose();
+    EXPECT_EQ(read_without_round(solo, 2, valid), 0U) << "an uncommitted entry";
 }
 
 TEST(Reads, NeedARoundDespiteAConfirmationBeforeTheFirstCommitOrWithFiveVoters) {

@@ -108,7 +108,7 @@ TEST(PackedEntries, LeaveAHeartbeatForAReaderOfTheDeclaredFields) {
 // The flag fills a gap, and the pointer exists only in packed Appends.
 TEST(PackedEntries, AddNoBytesToOtherFrames) {
     EXPECT_EQ(capnp::sizeInWords<schema::wire::Frame>(), 12U);
-    EXPECT_EQ(capnp::sizeInWords<schema::wire::Append>(), 10U);
+    EXPECT_EQ(capnp::sizeInWords<schema::wire::Append>(), 11U);  // heldByAll is the last
 }
 
 TEST(PackedEntries, AreRejectedIfACodeRefersToNothing) {

@@ -167,7 +167,7 @@ TEST(RaftDriver, CompactsTheLogAfterEnoughAppliedEntries) {
 
 /// A volatile leader that trims its log once it has applied 4 KiB for each member.
 struct Trimming : Replicating {
-    explicit Trimming(std::uint32_t learners = 0) : Replicating(learners) {
+    explicit Trimming(std::uint32_t learners = 2) : Replicating(learners) {
         context.options.compaction.trim_after_bytes = 0;
     }
     /// Commits a message of `bytes`, and returns the log's first index after that.
@@ -177,11 +177,20 @@ struct Trimming : Replicating {
         return known.raft->log().first_index();
     }
     void apply() {
+        const raft::Index last = known.raft->log().last_index();
+        for (const std::uint32_t learner : {2, 3}) {
+            const raft::AppendReply reply{.term = known.term(),
+                                          .accepted = true,
+                                          .match = learner == 2 ? std::min(last, lags_at) : last,
+                                          .sent = context.time.elapsed};
+            known.raft->receive(context.time, member(learner), reply);
+        }
         replica->begin_turn();
         replica->process_output();
         ASSERT_EQ(replica->applied_index(), known.raft->log().last_index());
     }
     static constexpr std::size_t enough_bytes = 13'000;
+    raft::Index lags_at = raft::max_index;  ///< the last index that member 2 acknowledges
 };
 
 TEST(RaftDriver, TrimsTheLogOfACompleteVolatileGroupAfterEnoughBytes) {
@@ -198,21 +207,18 @@ TEST(RaftDriver, DoesNotTrimInADurableOrIncompleteGroup) {
     Trimming incomplete;
     incomplete.context.options.spec.size = 4;
     EXPECT_EQ(incomplete.first_index_after(Trimming::enough_bytes), 1U);
+    Trimming joining(1);
+    EXPECT_EQ(joining.first_index_after(Trimming::enough_bytes), 1U)
+        << "member 3 is in the roster, but not yet in the configuration";
 }
 
 TEST(RaftDriver, TrimsOnlyWhatEveryMemberHoldsAndOnlyIfThatIsMostOfTheLog) {
-    Trimming here(1);
-    const auto acknowledge = [&](raft::Index match) {
-        const raft::AppendReply reply{.term = here.known.term(),
-                                      .accepted = true,
-                                      .match = match,
-                                      .sent = here.context.time.elapsed};
-        here.known.raft->receive(here.context.time, member(2), reply);
-    };
+    Trimming here;
+    here.lags_at = 0;
     EXPECT_EQ(here.first_index_after(Trimming::enough_bytes), 1U);
-    acknowledge(1);
+    here.lags_at = 1;
     EXPECT_EQ(here.first_index_after(1), 1U);
-    acknowledge(3);
+    here.lags_at = 3;
     EXPECT_EQ(here.first_index_after(1), 4U);
     EXPECT_EQ(here.known.raft->log().last_index(), 4U);
 }
