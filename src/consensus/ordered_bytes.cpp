@@ -126,6 +126,10 @@ bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {
     return true;
 }
 
+bool is_ordered_message(std::string_view bytes) {
+    return data_of_first(bytes).has_value();
+}
+
 bool continues_run(std::string_view first, std::string_view next, std::size_t position) {
     const std::optional<std::string_view> first_data = data_of_first(first);
     if (!first_data || next.size() < ordered_head_bytes) return false;

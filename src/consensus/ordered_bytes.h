@@ -33,6 +33,8 @@ void write_ordered_head(const OrderedMessage& message, char* at);
 /// is not laid out exactly as to_bytes() writes it. decode() in commands.h then falls back to Cap'n
 /// Proto.
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message);
+/// Returns whether read_ordered_bytes() would succeed.
+bool is_ordered_message(std::string_view bytes);
 
 /// A *run* is a sequence of messages that differ only in their data and have consecutive request
 /// numbers. The commands of a run address the same state machine. A run is unrelated to a durable

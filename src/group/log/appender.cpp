@@ -80,16 +80,6 @@ wire::ProposalReply rejection_of(RequestId request, Error error) {
     return {request, error.code, error.code == ErrorCode::refused ? std::move(error.message) : ""};
 }
 
-/// Returns the first proposals that io::max_run_bytes admits, and at least one.
-std::span<const wire::Proposal> first_that_fit_a_run(std::span<const wire::Proposal> proposals) {
-    std::size_t count = 0;
-    for (std::size_t bytes = 0; count < proposals.size(); ++count) {
-        bytes += proposals[count].command.size() + base::PayloadList::start_bytes;
-        if (count > 0 && bytes > io::max_run_bytes) break;
-    }
-    return proposals.first(count);
-}
-
 }  // namespace
 
 Error member_lacks_level(const std::string& name, std::uint16_t level) {
@@ -408,7 +398,10 @@ base::PayloadList Appender::encode_forwarded(const consensus::OrderedMessage& fi
     std::size_t bytes = consensus::ordered_size(first.data.size());
     for (; count < proposals.size(); ++count) {
         const std::string_view next = proposals[count].command.view();
-        if (!consensus::continues_run(proposals.front().command.view(), next, count)) break;
+        const std::size_t table = (count + 1) * base::PayloadList::start_bytes;
+        if (bytes + next.size() + table > io::max_run_bytes ||
+            !consensus::continues_run(proposals.front().command.view(), next, count))
+            break;
         bytes += next.size();
     }
     consensus::RunEncoder run(first, count, bytes);
@@ -422,9 +415,12 @@ base::PayloadList Appender::encode_forwarded(const consensus::OrderedMessage& fi
 base::PayloadList Appender::encode_forwarded(const consensus::ChangeRegistry& first,
                                              std::span<const wire::Proposal> proposals) const {
     base::RecyclingVector<consensus::ChangeRegistry> changes{first};
+    std::size_t bytes = proposals.front().command.size();
     for (const wire::Proposal& each : proposals.subspan(1)) {
         consensus::ChangeRegistry next;
-        if (!consensus::read_registry_change(each.command.view(), next) || next.from != first.from)
+        bytes += each.command.size() + base::PayloadList::start_bytes;
+        if (bytes > io::max_run_bytes ||
+            !consensus::read_registry_change(each.command.view(), next) || next.from != first.from)
             break;
         changes.push_back(std::move(next));
     }
@@ -446,12 +442,12 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
     }
     const auto* const message = std::get_if<consensus::OrderedMessage>(&*command);
     const auto* const change = std::get_if<consensus::ChangeRegistry>(&*command);
-    proposals = first_that_fit_a_run(proposals);
     std::size_t count = 1;
     Accepted accepted;
     if (!is_open()) {
         accepted.error = Error{ErrorCode::no_leader, {}};
-    } else if (proposals.size() == 1 || (message == nullptr && change == nullptr)) {
+    } else if (proposals.size() == 1 || proposals.front().command.size() > io::max_run_bytes ||
+               (message == nullptr && change == nullptr)) {
         accepted.error = take(*command, bytes);
     } else {
         const base::PayloadList run = message != nullptr ? encode_forwarded(*message, proposals)

@@ -78,11 +78,11 @@ void RaftDriver::process_output() {
     while (may_send_ > 0) {
         steps_.before_output();
         // Convert this loop iteration's remaining budget (`may_apply_`) into bytes of committed
-        // entries. A byte costs 1 if its entry continues a run, and `cost_outside_runs`
-        // otherwise. The next entries are not known yet, so assume that they are like the last one.
+        // entries. The next entries are not known yet, so assume that they are like the last one,
+        // and limit the error.
         const std::size_t slice =
-            was_in_run_ ? std::min(may_apply_, slice_of_runs * context_.options.applied_a_turn)
-                        : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
+            std::min((may_apply_ + last_cost_ - 1) / last_cost_,
+                     cost_of_others / cost_of_message * context_.options.applied_a_turn);
         is_delayed_ = steps_.delays_apply && steps_.delays_apply();
         raft::Output output = group_.raft->take_output(context_.time, std::move(used_output_),
                                                        is_delayed_ ? 0 : slice);
@@ -136,9 +136,10 @@ void RaftDriver::apply_all(const raft::Entries& entries) {
 /// Applies `entry`, and the entries that continue its run.
 void RaftDriver::apply(const raft::Entry& entry, const consensus::RunTail& tail) {
     applied_index_ = entry.index + tail.size();
-    was_in_run_ = !tail.empty();
-    may_apply_ -=
-        std::min(may_apply_, cost_outside_runs * entry.data.size() + tail.encoded_bytes());
+    const std::size_t cost =
+        consensus::is_ordered_message(entry.data.view()) ? cost_of_message : cost_of_others;
+    may_apply_ -= std::min(may_apply_, cost * entry.data.size() + tail.encoded_bytes());
+    last_cost_ = tail.empty() ? cost : 1;
     first_term_ = std::min(first_term_, group_.term());
     if (entry.term > applied_term_) {
         applied_term_ = entry.term;

@@ -121,7 +121,7 @@ public:
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {
-        may_apply_ = cost_outside_runs * context_.options.applied_a_turn;
+        may_apply_ = cost_of_others * context_.options.applied_a_turn;
         may_send_ = context_.options.sent_a_turn;
         if (context_.now() >= unstored_event_.store_at) store_event_index();
     }
@@ -148,11 +148,10 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
-    /// Applying an entry alone is slower than applying it in a run (consensus::RunTail). So a
-    /// run's first entry is charged this many times its size against the budget `may_apply_`.
-    static constexpr std::size_t cost_outside_runs = 16;
-    /// The entries of one output may be this many times applied_a_turn, if they seem to be runs.
-    static constexpr std::size_t slice_of_runs = 4;
+    /// The costs of a byte against the budget `may_apply_`. Those that follow the first entry of a
+    /// run (consensus::RunTail) cost 1.
+    static constexpr std::size_t cost_of_message = 4;  ///< an ordered message or a command
+    static constexpr std::size_t cost_of_others = 16;
 
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry, const consensus::RunTail& tail);
@@ -172,12 +171,11 @@ private:
     Syncs& syncs_;
     const Steps steps_;
     Writes writes_{*this, steps_.send};
-    bool was_in_run_ = false;   ///< Whether the last entry was applied with others, in a run.
-    bool is_delayed_ = false;   ///< The last result of Steps::delays_apply.
-    raft::Output used_output_;  ///< The previous output, kept to reuse its memory.
-    /// The bytes of entries that this loop iteration may still apply. An entry that is applied
-    /// alone counts `cost_outside_runs` times its size.
-    std::size_t may_apply_ = cost_outside_runs * context_.options.applied_a_turn;
+    std::size_t last_cost_ = cost_of_others;  ///< of a byte of the last applied entry
+    bool is_delayed_ = false;                 ///< The last result of Steps::delays_apply.
+    raft::Output used_output_;                ///< The previous output, kept to reuse its memory.
+    /// The cost of the entries that this loop iteration may still apply.
+    std::size_t may_apply_ = cost_of_others * context_.options.applied_a_turn;
     /// The bytes of entries and snapshots that this loop iteration may still send.
     std::size_t may_send_ = context_.options.sent_a_turn;
     Nanos applied_at_ = base::long_ago;

@@ -197,7 +197,11 @@ private:
         wait(idle ? deadline : base::long_ago);
         mailbox_.woke_up();
         inputs_.clear();
-        transport_->collect(inputs_.arrived, io::max_inputs_per_turn);
+        // Reading a whole burst saves iterations and replies. But a loop with work left over must
+        // not read much faster than it applies, or the unapplied entries would fill its memory.
+        const bool keeps_up = loop_->next_deadline() > transport_->woke_at();
+        transport_->collect(inputs_.arrived, io::max_inputs_per_turn,
+                            (keeps_up ? 4 : 1) * net::stream_bytes_per_turn);
         if (actions) actions_.take(inputs_.commands);
         if (disk_) {
             if (auto written = disk_->take()) inputs_.written.push_back(std::move(*written));

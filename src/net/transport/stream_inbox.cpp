@@ -15,8 +15,6 @@ namespace quorate::net {
 
 namespace {
 
-/// The read budget of one loop iteration. It keeps the handling of frames from delaying timers.
-constexpr std::size_t stream_bytes_per_turn = 256 * 1024;
 constexpr std::size_t scratch_bytes = 64 * 1024;
 /// The memory limit for incomplete frames, as a multiple of the maximum frame size. Above the
 /// limit, some connections are paused. To finish their frames, the others may together exceed the
@@ -151,7 +149,8 @@ void StreamInbox::share_memory(base::Nanos now) {
     for (Connection& each : connections_) each.watch->set(each.waits ? 0 : POLLIN);
 }
 
-void StreamInbox::collect(std::size_t max, std::vector<io::TransportEvent>& out) {
+void StreamInbox::collect(std::size_t max, std::vector<io::TransportEvent>& out,
+                          std::size_t max_bytes) {
     const base::Nanos now = poller_.woke_at();
     closed_.clear();
     const auto left_over = std::ssize(due_);
@@ -160,7 +159,7 @@ void StreamInbox::collect(std::size_t max, std::vector<io::TransportEvent>& out)
     }
     // Read a peer's former connection before the one that replaces it.
     std::sort(due_.begin() + left_over, due_.end());
-    if (!due_.empty()) read_due(max, out);
+    if (!due_.empty()) read_due(max, max_bytes, out);
     if (wakeup_watch_->ready() != 0) take_passed(out);
     if (curve_ != nullptr && curve_->ring().generation() != generation_) close_revoked(out);
     if (now >= stall_check_at_) close_stalled(now, out);
@@ -170,8 +169,9 @@ void StreamInbox::collect(std::size_t max, std::vector<io::TransportEvent>& out)
     listener_watch_->set(accept_at_ == base::never ? POLLIN : 0);
 }
 
-void StreamInbox::read_due(std::size_t max, std::vector<io::TransportEvent>& out) {
-    IncomingStream::ReadBudget budget{max, stream_bytes_per_turn, frame_bytes_, dropped_};
+void StreamInbox::read_due(std::size_t max, std::size_t max_bytes,
+                           std::vector<io::TransportEvent>& out) {
+    IncomingStream::ReadBudget budget{max, max_bytes, frame_bytes_, dropped_};
     const bool scarce = holds_too_much();
     std::size_t openings = openings_per_turn;
     std::vector<io::ConnectionId> over;

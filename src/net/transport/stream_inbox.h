@@ -20,6 +20,10 @@
 
 namespace quorate::net {
 
+/// The usual read budget of one loop iteration. It keeps the handling of frames from delaying
+/// timers.
+inline constexpr std::size_t stream_bytes_per_turn = 64 * 1024;
+
 class StreamInbox {
 public:
     /// `poller` must outlive the inbox.
@@ -48,7 +52,8 @@ public:
     /// Appends up to `max` frames to `out` (fewer if they are long), along with connection events.
     /// Reads the connections that the poller's last wait found ready, after those that the previous
     /// call had no budget for.
-    void collect(std::size_t max, std::vector<io::TransportEvent>& out);
+    void collect(std::size_t max, std::vector<io::TransportEvent>& out,
+                 std::size_t max_bytes = stream_bytes_per_turn);
 
     // ---- reverse connections (reverse_connection.h) ----
     /// Starts receiving on a socket that this side has dialled and offered as a reverse connection.
@@ -94,7 +99,7 @@ private:
     Connection* find(io::ConnectionId id);
     Connection& adopt(Connection connection);
     void schedule(Connection& connection);
-    void read_due(std::size_t max, std::vector<io::TransportEvent>& out);
+    void read_due(std::size_t max, std::size_t max_bytes, std::vector<io::TransportEvent>& out);
     bool holds_too_much() const;
     void share_memory(base::Nanos now);
     void close_revoked(std::vector<io::TransportEvent>& out);

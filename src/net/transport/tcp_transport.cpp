@@ -130,13 +130,14 @@ void TcpTransport::follow_address() {
     for (const SocketAddress& each : change->abandoned) links_.redial_connections_from(each, now);
 }
 
-void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
+void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames,
+                           std::size_t max_bytes) {
     if (own_) follow_address();
     if (is_ready(resolver_watch_) && resolver_.collect()) links_.names_resolved();
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
     if (is_ready(beacon_watch_)) beacon_.collect(max_datagrams_per_turn, out);
     links_.take_events(out);
-    inbox_.collect(max_frames, channels_ ? from_streams_ : out);
+    inbox_.collect(max_frames, channels_ ? from_streams_ : out, max_bytes);
     if (channels_) {
         channels_->collect(is_ready(channels_watch_), from_streams_, out);
         from_streams_.clear();

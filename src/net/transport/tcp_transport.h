@@ -162,7 +162,9 @@ public:
     }
     /// Appends what the last wait() found, at most `max_frames` frames (what remains makes the next
     /// wait() return at once, so a flood doesn't keep the caller from its timers). Never blocks.
-    void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024);
+    /// It stops reading TCP connections once it has read `max_bytes` from them.
+    void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024,
+                 std::size_t max_bytes = stream_bytes_per_turn);
 
     /// Leaving: closes all links. Blocks until what waits on them is sent, for up to `linger`.
     void close_all(std::chrono::milliseconds linger) { links_.close_all(linger); }

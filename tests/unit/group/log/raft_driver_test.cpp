@@ -190,7 +190,7 @@ struct Trimming : Replicating {
         ASSERT_EQ(replica->applied_index(), known.raft->log().last_index());
     }
     static constexpr std::size_t enough_bytes = 13'000;
-    raft::Index lags_at = raft::max_index;  ///< the last index that member 2 acknowledges
+    raft::Index lags_at = ~raft::Index{0};  ///< the last index that member 2 acknowledges
 };
 
 TEST(RaftDriver, TrimsTheLogOfACompleteVolatileGroupAfterEnoughBytes) {
