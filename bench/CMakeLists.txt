@@ -36,6 +36,10 @@ target_include_directories(quorate_bench_disk PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_bench_disk PRIVATE quorate_storage quorate_flags)
 add_dependencies(quorate_bench quorate_bench_disk)
 
+# The workload for the profile of `script/packages --optimized`.
+add_executable(quorate_training training/main.cpp)
+target_link_libraries(quorate_training PRIVATE quorate::quorate quorate_flags)
+
 target_include_directories(quorate_bench PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_bench PUBLIC quorate::quorate quorate_hosts
                                     PRIVATE PkgConfig::QUORATE_ZMQ Threads::Threads quorate_flags quorate_c)

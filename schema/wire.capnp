@@ -503,6 +503,9 @@ struct TimeoutNow {
 struct Proposal {
   request @0 :UInt64;
   command @1 :Data;             # an encoded Log.Command
+  # Only for a leader that announces level 9. If it is not empty, `command` is the buffer of a run of
+  # ordered messages with consecutive request numbers, and this is its table of offsets.
+  starts @2 :Data;
 }
 
 struct ProposalReply {

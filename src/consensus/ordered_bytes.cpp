@@ -1,8 +1,6 @@
 #include "consensus/ordered_bytes.h"
 
-#include <algorithm>
 #include <array>
-#include <cstring>
 
 #include "base/check.h"
 
@@ -47,15 +45,12 @@ constexpr unsigned stamp_shift = 16;
 constexpr Word known_marks =
     again_bit | as_leader_bit | for_machine_bit | provisional_bit | ~Word{0} << stamp_shift;
 
-/// Returns the data of an encoded message from `rest`, which begins with its list pointer. Returns
-/// nullopt unless the pointer describes exactly the remaining bytes.
-std::optional<std::string_view> ordered_data_in(std::string_view rest) {
-    if (rest.size() < sizeof(Word)) return std::nullopt;
-    const std::string_view data = data_behind_pointer(rest);
-    if (base::load_le64(rest.data()) != pointer_to_bytes(data.size()) ||
-        at_data + rest.size() != ordered_size(data.size()))
-        return std::nullopt;
-    return data;
+/// Returns whether `rest` begins with a list pointer that describes exactly the remaining bytes.
+inline bool is_pointer_and_data(std::string_view rest) {
+    if (rest.size() < sizeof(Word)) return false;
+    const std::size_t bytes = data_behind_pointer(rest).size();
+    return base::load_le64(rest.data()) == pointer_to_bytes(bytes) &&
+           at_data + rest.size() == ordered_size(bytes);
 }
 
 /// Returns whether to_bytes() writes the header at `head` for a message with a sender.
@@ -69,20 +64,10 @@ bool is_ordered_head(const char* head) {
 
 /// Returns the data of `text` if that is an encoded message as to_bytes() writes it.
 std::optional<std::string_view> data_of_first(std::string_view text) {
-    if (text.size() < ordered_head_bytes || !is_ordered_head(text.data())) return std::nullopt;
-    return ordered_data_in(text.substr(at_data));
-}
-
-/// Returns the data in `rest` if that is the rest of a valid message with the header of the run's
-/// first message. `first_data` is the result of data_of_first() for that one.
-inline std::optional<std::string_view> data_of_following(std::string_view first_data,
-                                                         std::string_view rest) {
-    const char* const head = first_data.data() - ordered_head_bytes;
-    const bool for_machine = (base::load_le64(head + at_marks) & for_machine_bit) != 0;
-    const std::optional<std::string_view> data = ordered_data_in(rest);
-    if (data && for_machine && !AddressedCommand::share_machine(first_data, *data))
+    if (text.size() < ordered_head_bytes || !is_ordered_head(text.data()) ||
+        !is_pointer_and_data(text.substr(at_data)))
         return std::nullopt;
-    return data;
+    return data_behind_pointer(text.substr(at_data));
 }
 
 }  // namespace
@@ -130,30 +115,23 @@ bool is_ordered_message(std::string_view bytes) {
     return data_of_first(bytes).has_value();
 }
 
-bool continues_run(std::string_view first, std::string_view next, std::size_t position) {
-    const std::optional<std::string_view> first_data = data_of_first(first);
-    if (!first_data || next.size() < ordered_head_bytes) return false;
-    const Word request = base::load_le64(next.data() + at_request);
-    const auto have_same = [&](std::size_t from, std::size_t end) {
-        return std::memcmp(first.data() + from, next.data() + from, end - from) == 0;
-    };
-    return request >= position &&
-           request - position == base::load_le64(first.data() + at_request) &&
-           have_same(0, at_request) && have_same(at_sent_ns, at_data) &&
-           data_of_following(*first_data, next.substr(at_data));
-}
-
 RunTail::RunTail(const base::PayloadList& commands) {
     if (commands.head() != head_of_run) return;
     const std::string_view first = commands.stored_view(0);
     const std::optional<std::string_view> first_data = data_of_first(first);
     const std::size_t count = commands.count() - 1;
     if (!first_data || base::load_le64(first.data() + at_request) > ~Word{0} - count) return;
+    // This loop is short, so that the processor overlaps the cache misses of several messages.
     std::size_t data_bytes = 0;
     for (std::size_t i = 1; i <= count; ++i) {
-        const auto data = data_of_following(*first_data, commands.stored_view(i));
-        if (!data) return;
-        data_bytes += data->size();
+        const std::string_view rest = commands.stored_view(i);
+        if (!is_pointer_and_data(rest)) return;
+        data_bytes += data_behind_pointer(rest).size();
+    }
+    const bool for_machine = (base::load_le64(first.data() + at_marks) & for_machine_bit) != 0;
+    for (std::size_t i = 1; for_machine && i <= count; ++i) {
+        const std::string_view data = data_behind_pointer(commands.stored_view(i));
+        if (!AddressedCommand::share_machine(*first_data, data)) return;
     }
     bytes_ = commands.stored_view(1, count);
     count_ = count;
@@ -175,7 +153,7 @@ void RunEncoder::add(std::string_view data) {
     char* const rest = builder_.end() + head;
     base::store_le64(rest + bytes - ordered_head_bytes, 0);  // the padding after the data
     base::store_le64(rest, pointer_to_bytes(data.size()));
-    std::ranges::copy(data, rest + sizeof(Word));
+    data.copy(rest + sizeof(Word), data.size());
     builder_.add(head + bytes - at_data);
 }
 

@@ -44,11 +44,7 @@ bool is_ordered_message(std::string_view bytes);
 /// Members may divide the same log into runs differently. Handling a run must therefore have the
 /// same effect as handling its messages one by one.
 ///
-/// Returns whether the encoding `next` can be the message at `position` of a run that begins with
-/// the encoding `first`, which has position 0.
-bool continues_run(std::string_view first, std::string_view next, std::size_t position);
-
-/// A view of the messages of a run after the first, whose Payload keeps them alive.
+/// RunTail is a view of the messages of a run after the first, whose Payload keeps them alive.
 ///
 ///   machine.apply(index, commands.at(0), RunTail(commands));
 class RunTail {

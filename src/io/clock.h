@@ -1,6 +1,7 @@
 // The clocks, as a seam: the real ones in src/group, the simulator's in src/testing.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "base/time.h"
@@ -24,6 +25,8 @@ public:
     virtual base::Nanos raw() { return now().raw; }
     /// Returns boottime_at(now()), for a third of the cost of elapsed().
     virtual base::Nanos boottime() { return boottime_at(now()); }
+    /// Returns the processor's cycle counter, which is cheaper than any clock, or 0 if it has none.
+    virtual std::uint64_t cycles() { return 0; }
     /// CLOCK_REALTIME, nanoseconds since 1970. For stamps and founding epochs alone (rule 10).
     virtual base::Nanos realtime() = 0;
     /// What moments of actions are read on.

@@ -15,7 +15,7 @@ namespace quorate::io {
 inline constexpr std::size_t max_inputs_per_turn = 1024;
 
 /// The maximum size of a run's encoding, with its table of offsets. Its whole buffer stays
-/// allocated while the component retains one of its messages.
+/// allocated while the component retains one of its messages. A leader drops a longer run.
 inline constexpr std::size_t max_run_bytes = 32'000;
 
 /// Adds the single request `next` to `run`, or returns false and changes neither.
@@ -28,6 +28,8 @@ inline bool extend_run(SendOrdered& run, SendOrdered& next) {
         (run.for_machine &&
          !consensus::AddressedCommand::share_machine(run.data.view(), next.data.view())))
         return false;
+    constexpr std::size_t typical_length = 64;
+    if (run.following.empty()) run.following.reserve(typical_length);
     run.following_bytes += added;
     run.following.push_back(std::move(next.data));
     return true;

@@ -5,6 +5,7 @@
 // and a term no longer identify an entry. Each entry therefore carries a running checksum.
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <functional>
 #include <limits>
 #include <string_view>
@@ -16,8 +17,7 @@ namespace quorate::raft {
 namespace {
 
 void mix(std::uint64_t& sum, std::uint64_t value) {
-    sum = (sum ^ value) * 0x9e3779b97f4a7c15U;
-    sum ^= sum >> 32;
+    sum = (std::rotl(sum, 29) ^ value) * 0x9e3779b97f4a7c15U;
 }
 
 /// Uses eight independent sums, because std::hash waits for each multiplication in turn.
@@ -51,7 +51,7 @@ std::uint32_t Raft::next_checksum(const Run& run) const {
     // No checksum of the run may wrap around to 0.
     const auto highest =
         static_cast<std::uint32_t>(std::numeric_limits<std::uint32_t>::max() - run.size());
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(sum), 1, highest);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(sum >> 32), 1, highest);
 }
 
 HeldEntry Raft::held_entry(Index index) const {

@@ -204,6 +204,14 @@ void Raft::begins_unsaved(Moment now) {
 Output Raft::take_output(Moment now, Output&& used, std::size_t most_committed) {
     Output out;
     if (role_ == Role::leader) flush_leader(now);
+    // Most calls find nothing, because the owner repeats the call until the output is idle.
+    out.last_persisting = log_.last_index();
+    const bool has_log = received_snapshot_ || truncate_from_ || !persisting_.empty() ||
+                         unsaved_from_ <= out.last_persisting ||
+                         (commit_index_ > handed_out_ && most_committed > 0);
+    if (!has_log && hard_state_ == given_hard_state_ && requests_.empty() && replies_.empty() &&
+        reads_ready_.empty() && reads_lost_.empty())
+        return out;
     if (hard_state_ != given_hard_state_) out.hard_state = given_hard_state_ = hard_state_;
     give_out_log(now, out, most_committed);
     give_out_messages(now, out);
@@ -229,7 +237,6 @@ void Raft::give_out_log(Moment now, Output& out, std::size_t most_committed) {
     }
     out.entries = log_.slice(unsaved_from_, unbounded, unbounded);
     unsaved_from_ = log_.last_index() + 1;
-    out.last_persisting = log_.last_index();
     if (commit_index_ > handed_out_ && most_committed > 0) {
         out.committed = log_.slice(handed_out_ + 1, commit_index_ - handed_out_, most_committed);
         handed_out_ += out.committed.size();

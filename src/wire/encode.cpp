@@ -23,7 +23,7 @@ constexpr std::size_t frame_words = 64;
 /// What is each receiver's own stands before all lists and payloads, so well within that.
 constexpr std::size_t own_bytes = 4096;
 constexpr std::size_t message_words = 4;
-constexpr std::size_t proposal_words = 2;
+constexpr std::size_t proposal_words = 3;
 
 std::size_t words_of(std::string_view bytes) {
     return bytes.size() / 8 + 2;
@@ -35,7 +35,7 @@ std::size_t words_with_body(const Body& body) {
     std::size_t words = frame_words + 1;
     if (const auto* proposals = std::get_if<Proposals>(&body)) {
         for (const Proposal& each : proposals->each)
-            words += proposal_words + words_of(each.command.view());
+            words += proposal_words + words_of(each.command.view()) + each.starts.size() / 8;
     } else if (const auto* sent = std::get_if<AppMessages>(&body)) {
         for (const AppMessage& each : sent->messages)
             words += message_words + words_of(each.data.view());
@@ -48,6 +48,7 @@ std::size_t words_with_body(const Body& body) {
 
 void write_proposal(capn::Proposal::Builder to, const Proposal& proposal) {
     to.setRequest(proposal.request);
+    if (!proposal.starts.empty()) to.setStarts(as_data(proposal.starts));
     to.setCommand(as_data(proposal.command.view()));
 }
 

@@ -282,6 +282,10 @@ struct RaftFrame {
 struct Proposal {
     std::uint64_t request = 0;
     Payload command;
+    /// If not empty, `command` is the stored() of a run of ordered messages, this is its starts(),
+    /// and `request` is that of the first. The owner of `command` keeps it alive. Only a peer that
+    /// reads flat frames understands it.
+    std::string_view starts = {};
 };
 /// What the sender had for the leader in one turn, in its order; one at least.
 struct Proposals {

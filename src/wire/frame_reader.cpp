@@ -12,7 +12,7 @@ Payload FrameReader::payload(capnp::Data::Reader bytes) const {
 }
 
 Proposal FrameReader::proposal(capn::Proposal::Reader source) const {
-    return {source.getRequest(), payload(source.getCommand())};
+    return {source.getRequest(), payload(source.getCommand()), consensus::view(source.getStarts())};
 }
 
 Proposals FrameReader::proposals(::capnp::List<capn::Proposal>::Reader source) const {

@@ -106,7 +106,10 @@ struct Promised {
     void operator()(const wire::Proposals& m) const {
         require(!m.each.empty() && m.each.size() <= limits.messages,
                 "proposals are within their limit");
-        for (const wire::Proposal& each : m.each) payload(each.command);
+        for (const wire::Proposal& each : m.each) {
+            payload(each.command);
+            if (!each.starts.empty()) payload(Payload(each.starts, each.command.owner()));
+        }
     }
     void operator()(const wire::ProposalReply&) const {}
     void operator()(const wire::Sync&) const {}

@@ -96,8 +96,13 @@ void write_flat_frames() {
     consensus::RunEncoder run(message(2), count,
                               count * consensus::ordered_size(message(2).data.size()));
     for (std::size_t i = 0; i < count; ++i) run.add(message(2).data.view());
-    add_run(raft::EntryKind::application, std::move(run).finish());
+    const base::PayloadList messages = std::move(run).finish();
+    add_run(raft::EntryKind::application, messages);
     write_flat("run", append);
+    const Payload forwarded = wire::encode(
+        {wire::header(), wire::Proposals{{{2, messages.stored(), messages.starts()}}}});
+    write("frame", "forwarded-run", forwarded.view());
+    write_member_story("forwarded-run", forwarded);
     add_run(raft::EntryKind::application, Payload());
     add_run(raft::EntryKind::command, fuzz::copies_of(std::string(401, 'x'), count));
     write_flat("withheld-and-long", append);

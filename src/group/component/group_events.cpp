@@ -18,9 +18,9 @@ bool lease_awaits_registry(const io::LeaseSignals& signals) {
 
 /// Completes the age of a message (core/message_age.h), and leaves other events unchanged.
 template <class E>
-void complete_age(E& event, io::Clock& clock) {
+void complete_age(E& event, group::RecentBoottime& clock) {
     if constexpr (requires { event.age; }) {
-        if (event.received_ns != 0) event.age = std::max(event.age + clock.boottime(), Duration{});
+        if (event.received_ns != 0) event.age = std::max(event.age + clock.read(), Duration{});
     }
 }
 
@@ -110,7 +110,7 @@ void Group::Impl::show_life(bool waits) {
 }
 
 /// Returns whether the next event, which must exist, has to wait for a replica.
-bool Group::Impl::holds_back_front() const {
+inline bool Group::Impl::holds_back_front() const {
     if (replicas_.empty()) return false;
     const io::MessageRun* const run = pending_.front_run();
     if (run == nullptr) return replicas_.holds_back(pending_.front());
@@ -153,7 +153,7 @@ std::size_t Group::Impl::deliver_run(std::size_t most, const Deliver& deliver) {
             run.update(message);
             pending_.pop_from_run();
             thread_->mailbox().taken_from_run(message);
-            complete_age(message, clock_);
+            complete_age(message, boottime_);
             deliver(message, [] {});
         }
         ++delivered;
@@ -265,7 +265,7 @@ std::optional<Group::Impl::Taken> Group::Impl::take_event(bool is_pulled) {
     Taken taken{pending_.pop(), {}, {}};
     const Event& event = *taken.posted;
     thread_->mailbox().taken(event);
-    std::visit([this](auto& each) { complete_age(each, clock_); }, *taken.posted);
+    std::visit([this](auto& each) { complete_age(each, boottime_); }, *taken.posted);
     if (const auto* done = std::get_if<RequestDone>(&event)) {
         if (replicas_.defers(*done)) return std::nullopt;
         if (steps_.contains(done->request)) {

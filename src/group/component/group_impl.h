@@ -24,6 +24,7 @@
 #include "base/hidden.h"
 #include "group/component/lease_event_filter.h"
 #include "group/component/outstanding_requests.h"
+#include "group/component/recent_boottime.h"
 #include "group/component/registry_impl.h"
 #include "group/component/server_interface.h"
 #include "group/core/options.h"
@@ -392,6 +393,7 @@ private:
 
     // the component's thread's own:
     group::EventHandlers handlers_;
+    group::RecentBoottime boottime_{clock_};
     group::EventQueue pending_{published_.returned_batches()};
     std::map<RequestId, Steps> steps_;  ///< by the id of the transaction in flight
     bool not_told_ = false;             ///< some came since the registry was followed

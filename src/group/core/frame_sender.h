@@ -106,12 +106,13 @@ public:
     /// Closes the link to a departed member's endpoint, unless a roster member now uses it.
     void close_unless_reused(const std::string& endpoint);
 
+    /// Returns whether the peer has announced that it reads flat frames and forwarded runs.
+    bool reads_flat(MemberId id) const;
     std::uint64_t frames_sent() const { return frames_sent_; }
 
 private:
     bool note(bool taken);
     wire::Header header_to(MemberId to) const;
-    bool reads_flat(MemberId id) const;
     io::OutgoingFrame encode(MemberId to, wire::Body&& body, std::optional<IncarnationId> of);
 
     Context& context_;

@@ -107,8 +107,8 @@ struct LoopOptions {
     /// a frame, and small enough that a follower processes one Append while the leader writes the
     /// next.
     std::size_t append_bytes = 32 * 1024;
-    /// The bytes of entries to apply per loop iteration. Further committed entries wait for the
-    /// next iteration, so that a large backlog does not delay heartbeats.
+    /// The bytes of entries to apply per loop iteration, so that a backlog does not delay
+    /// heartbeats. Ordered messages and commands count less (RaftDriver::cost_of_message).
     std::size_t applied_a_turn = 32 * 1024;
     /// The bytes of entries and snapshot chunks to send per loop iteration, so that catching up a
     /// follower does not delay heartbeats. May be exceeded by one message per follower.

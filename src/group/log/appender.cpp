@@ -38,6 +38,9 @@ struct MayPropose {
 
 /// The size limit of a forwarded command. It ensures that the command fits into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
+/// The size limit of a forwarded run. It is part of protocol level 9.
+constexpr std::size_t max_forwarded_run_bytes = 32'000;
+static_assert(io::max_run_bytes <= max_forwarded_run_bytes);
 
 bool is_for_machine(const consensus::Command& command) {
     const auto* message = std::get_if<consensus::OrderedMessage>(&command);
@@ -390,28 +393,34 @@ void Appender::handle_proposals(const wire::Header& from, const wire::Proposals&
         rest = rest.subspan(handle_run(from.sender, rest));
 }
 
-/// These two encode the run with which `proposals` begins. `first` is its decoded first command.
-/// The copy gives the run one buffer, and the leader's timestamp.
-base::PayloadList Appender::encode_forwarded(const consensus::OrderedMessage& first,
-                                             std::span<const wire::Proposal> proposals) const {
-    std::size_t count = 1;
-    std::size_t bytes = consensus::ordered_size(first.data.size());
-    for (; count < proposals.size(); ++count) {
-        const std::string_view next = proposals[count].command.view();
-        const std::size_t table = (count + 1) * base::PayloadList::start_bytes;
-        if (bytes + next.size() + table > io::max_run_bytes ||
-            !consensus::continues_run(proposals.front().command.view(), next, count))
-            break;
-        bytes += next.size();
+/// Handles a run of ordered messages that the follower has sent as one proposal.
+void Appender::handle_messages(MemberId sender, const wire::Proposal& proposal) {
+    const auto sent =
+        base::PayloadList::from(proposal.command, proposal.starts, consensus::head_of_run);
+    consensus::RunTail tail;
+    if (sent && sent->bytes() <= max_forwarded_run_bytes) tail = consensus::RunTail(*sent);
+    consensus::Command command = consensus::OrderedMessage{};
+    auto& first = std::get<consensus::OrderedMessage>(command);
+    if (tail.empty() || !consensus::read_ordered_bytes(sent->at(0), first) ||
+        !MayPropose{sender}(first)) {
+        ++context_.drops[DropCause::garbage];
+        return;
     }
-    consensus::RunEncoder run(first, count, bytes);
+    if (std::int64_t* const timestamp = consensus::command_timestamp_of(command))
+        *timestamp = context_.clock.realtime().count();
+    // The copy has the leader's timestamp, and does not keep the rest of the frame allocated.
+    consensus::RunEncoder run(first, sent->count(), sent->bytes());
     run.add(first.data.view());
-    for (const wire::Proposal& each : proposals.subspan(1, count - 1))
-        run.add(consensus::data_behind_pointer(
-            each.command.view().substr(consensus::head_of_run.bytes)));
-    return std::move(run).finish();
+    while (!tail.empty()) run.add(tail.pop_front());
+    context_.copy_budget.charge(sent->bytes());
+    const Accepted accepted = is_open() ? take_run(command, std::move(run).finish())
+                                        : Accepted{0, Error{ErrorCode::no_leader, {}}};
+    for (std::size_t i = accepted.count; accepted.error && i < sent->count(); ++i)
+        reject_forwarded(sender, proposal.request + i, command, *accepted.error);
 }
 
+/// Encodes the run of changes with which `proposals` begins. `first` is its decoded first command.
+/// The copy gives the run one buffer, and the leader's timestamp.
 base::PayloadList Appender::encode_forwarded(const consensus::ChangeRegistry& first,
                                              std::span<const wire::Proposal> proposals) const {
     base::RecyclingVector<consensus::ChangeRegistry> changes{first};
@@ -419,7 +428,7 @@ base::PayloadList Appender::encode_forwarded(const consensus::ChangeRegistry& fi
     for (const wire::Proposal& each : proposals.subspan(1)) {
         consensus::ChangeRegistry next;
         bytes += each.command.size() + base::PayloadList::start_bytes;
-        if (bytes > io::max_run_bytes ||
+        if (bytes > io::max_run_bytes || !each.starts.empty() ||
             !consensus::read_registry_change(each.command.view(), next) || next.from != first.from)
             break;
         changes.push_back(std::move(next));
@@ -430,6 +439,10 @@ base::PayloadList Appender::encode_forwarded(const consensus::ChangeRegistry& fi
 
 /// Handles the first proposal and those that continue its run, and returns their number.
 std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal> proposals) {
+    if (!proposals.front().starts.empty()) {
+        handle_messages(sender, proposals.front());
+        return 1;
+    }
     Payload bytes = proposals.front().command;
     Result<consensus::Command> command = consensus::decode(bytes);
     if (!command || bytes.size() > max_command_bytes || !std::visit(MayPropose{sender}, *command)) {
@@ -440,30 +453,31 @@ std::size_t Appender::handle_run(MemberId sender, std::span<const wire::Proposal
         *timestamp = context_.clock.realtime().count();
         bytes = {};
     }
-    const auto* const message = std::get_if<consensus::OrderedMessage>(&*command);
     const auto* const change = std::get_if<consensus::ChangeRegistry>(&*command);
     std::size_t count = 1;
     Accepted accepted;
     if (!is_open()) {
         accepted.error = Error{ErrorCode::no_leader, {}};
     } else if (proposals.size() == 1 || proposals.front().command.size() > io::max_run_bytes ||
-               (message == nullptr && change == nullptr)) {
+               change == nullptr) {
         accepted.error = take(*command, bytes);
     } else {
-        const base::PayloadList run = message != nullptr ? encode_forwarded(*message, proposals)
-                                                         : encode_forwarded(*change, proposals);
+        const base::PayloadList run = encode_forwarded(*change, proposals);
         context_.copy_budget.charge(run.bytes());
         count = run.count();
         accepted = take_run(*command, run);
     }
-    for (std::size_t i = accepted.count; accepted.error && i < count; ++i) {
-        const RequestId request = proposals[i].request;
-        if (request == 0) continue;
-        sender_.send_to(sender, consensus::level_needed_by(*command) != 0
-                                    ? rejection_of(request, *accepted.error)
-                                    : wire::ProposalReply{request, accepted.error->code});
-    }
+    for (std::size_t i = accepted.count; accepted.error && i < count; ++i)
+        reject_forwarded(sender, proposals[i].request, *command, *accepted.error);
     return count;
+}
+
+void Appender::reject_forwarded(MemberId sender, RequestId request,
+                                const consensus::Command& command, const Error& error) {
+    if (request == 0) return;
+    sender_.send_to(sender, consensus::level_needed_by(command) != 0
+                                ? rejection_of(request, error)
+                                : wire::ProposalReply{request, error.code});
 }
 
 }  // namespace quorate::group

@@ -72,8 +72,9 @@ public:
 
 private:
     std::size_t handle_run(MemberId sender, std::span<const wire::Proposal> proposals);
-    base::PayloadList encode_forwarded(const consensus::OrderedMessage& first,
-                                       std::span<const wire::Proposal> proposals) const;
+    void handle_messages(MemberId sender, const wire::Proposal& proposal);
+    void reject_forwarded(MemberId sender, RequestId request, const consensus::Command& command,
+                          const Error& error);
     base::PayloadList encode_forwarded(const consensus::ChangeRegistry& first,
                                        std::span<const wire::Proposal> proposals) const;
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes) {

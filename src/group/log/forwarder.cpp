@@ -1,6 +1,9 @@
 #include "group/log/forwarder.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "consensus/ordered_bytes.h"
 
 namespace quorate::group {
 
@@ -11,12 +14,24 @@ constexpr std::size_t frame_bytes = 64 * 1024;
 }  // namespace
 
 void Forwarder::add(std::uint64_t request, Payload command) {
+    const std::size_t bytes = command.size();
+    add({request, std::move(command)}, bytes);
+}
+
+void Forwarder::add_run(std::uint64_t request, const base::PayloadList& run) {
+    // The leader cannot change before flush(), because a loop iteration handles its frames first.
+    if (run.head() == consensus::head_of_run && sender_.reads_flat(group_.leader()))
+        return add({request, run.stored(), run.starts()}, run.bytes());
+    for (std::size_t i = 0; i < run.count(); ++i) add(request + i, run.at(i));
+}
+
+void Forwarder::add(wire::Proposal proposal, std::size_t bytes) {
     if (frames_.empty() || bytes_ >= frame_bytes) {
         frames_.emplace_back();
         bytes_ = 0;
     }
-    bytes_ += command.size();
-    frames_.back().each.push_back({request, std::move(command)});
+    bytes_ += bytes;
+    frames_.back().each.push_back(std::move(proposal));
 }
 
 bool Forwarder::send_copy_ahead(const Payload& command) {
@@ -54,7 +69,8 @@ bool Forwarder::send(wire::Proposals together, bool has_room) {
         return true;
     }
     for (const wire::Proposal& each : std::get<wire::Proposals>(frame.body).each) {
-        stuck_(each.request);
+        const std::size_t count = each.starts.size() / base::PayloadList::start_bytes;
+        for (std::size_t i = 0; i < std::max<std::size_t>(count, 1); ++i) stuck_(each.request + i);
     }
     return false;
 }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/payload_list.h"
 #include "group/core/services.h"
 
 namespace quorate::group {
@@ -29,6 +30,8 @@ public:
     /// Queues `command`. If the leader rejects it, the leader sends a ProposalReply that carries
     /// `request`, unless `request` is 0.
     void add(std::uint64_t request, Payload command);
+    /// Queues the commands of a run, whose request numbers count up from `request`.
+    void add_run(std::uint64_t request, const base::PayloadList& run);
     /// If the link to the leader is congested, sends a copy of `command` ahead of the queued
     /// frames. Returns whether it sent a copy.
     ///
@@ -43,6 +46,8 @@ public:
     bool flush();
 
 private:
+    /// `bytes` is the size of the commands, each with its header.
+    void add(wire::Proposal proposal, std::size_t bytes);
     bool send(wire::Proposals together, bool has_room);
 
     const Stuck stuck_;

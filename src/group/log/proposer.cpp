@@ -27,11 +27,22 @@ Payload finish_staged(const consensus::OrderedMessage& message, StagedCopy& stag
     return staged.padded();
 }
 
+void prefetch(std::string_view data) {
+    constexpr std::size_t cache_line = 64;
+    const std::size_t end = std::min(data.size(), preallocated_message_bytes);
+    for (std::size_t at = 0; at < end; at += cache_line) __builtin_prefetch(data.data() + at);
+}
+
 base::PayloadList encode_run(const consensus::OrderedMessage& first, const io::SendOrdered& run) {
     consensus::RunEncoder encoder(first, 1 + run.following.size(),
                                   consensus::ordered_size(first.data.size()) + run.following_bytes);
     encoder.add(first.data.view());
-    for (const Payload& data : run.following) encoder.add(data.view());
+    for (std::size_t i = 0; i < run.following.size(); ++i) {
+        // The data is in the cache of the processor on which the component has written it.
+        constexpr std::size_t ahead = 4;
+        if (i + ahead < run.following.size()) prefetch(run.following[i + ahead].view());
+        encoder.add(run.following[i].view());
+    }
     return std::move(encoder).finish();
 }
 
@@ -393,7 +404,7 @@ Accepted Proposer::submit_run(RequestId serial, const consensus::Command& first,
     if (group_.leads()) {
         accepted = inside_.appender->take_run(first, run);
     } else {
-        for (std::size_t i = 0; i < run.count(); ++i) inside_.forwarder->add(serial + i, run.at(i));
+        inside_.forwarder->add_run(serial, run);
     }
     if (exceeds_room && !accepted.error) accepted.error = too_many_pending();
     return accepted;

@@ -89,7 +89,8 @@ void RaftDriver::process_output() {
         const bool idle = output.idle();
         // While a disk write is pending, Raft expects a persisted() call for every output, so
         // process even an empty one.
-        if (!idle || writes_.under_way()) carry_out(output);
+        if (idle && !writes_.under_way()) return;
+        carry_out(output);
         // Release the contents, but keep the vectors' memory for the next output.
         output.entries.clear();
         output.committed.clear();

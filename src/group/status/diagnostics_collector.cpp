@@ -80,16 +80,18 @@ void DiagnosticsCollector::on_raft_step() {
 
 void DiagnosticsCollector::measure_proposals(const Raft& raft) {
     const raft::Log& log = raft.log();
+    const raft::Index last = log.last_index();
     raft::Index index = std::max(measured_until_ + 1, log.first_index());
-    if (index > log.last_index()) return;
-    Proposals& all = context_.measurements.values().proposals;
-    for (auto entry = log.find(index); index <= log.last_index(); ++index, ++entry) {
+    if (index > last) return;
+    Proposals all = context_.measurements.values().proposals;
+    for (auto entry = log.find(index); index <= last; ++index, ++entry) {
         const std::size_t bytes = entry.data_bytes();
         if (entry.run().term != raft.term() || bytes == 0) continue;
         all.last = bytes;
         all.least = all.count++ == 0 ? all.last : std::min(all.least, all.last);
         all.most = std::max(all.most, all.last);
     }
+    context_.measurements.values().proposals = all;
 }
 
 void DiagnosticsCollector::end_election(const ElectionRecord& record) {

@@ -104,11 +104,12 @@ std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventB
 void EventQueue::removed_from(EventBatch& batch, EventBatch* previous) {
     --size_;
     ++removed_;
-    if (--batch.queued > 0) {
-        while (batch.position < batch.events.size() && was_extracted(batch.events[batch.position]))
-            ++batch.position;
-        return;
-    }
+    if (--batch.queued == 0) return unlink(batch, previous);
+    while (batch.position < batch.events.size() && was_extracted(batch.events[batch.position]))
+        ++batch.position;
+}
+
+void EventQueue::unlink(EventBatch& batch, EventBatch* previous) {
     (previous != nullptr ? previous->next : first_) = batch.next;
     if (last_ == &batch) last_ = previous;
     if (batch.held == 0) returned_.add(&batch);

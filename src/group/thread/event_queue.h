@@ -112,7 +112,9 @@ public:
     /// Removes the next event of front_run(), which may end the run's life.
     void pop_from_run() {
         first_->run.pop_front();
-        removed_from(*first_, nullptr);
+        --size_;
+        ++removed_;
+        if (--first_->queued == 0) unlink(*first_, nullptr);
     }
     /// front() and pop() require that front_run() returns null.
     const Event& front() const { return first_->events[first_->position]; }
@@ -142,10 +144,12 @@ public:
     std::optional<RequestDone> extract_outcome(RequestId request, EventBatch*& searched);
 
 private:
-    /// Updates the counts after an event was removed from `batch`. If no queued event remains,
-    /// unlinks the batch, and returns it to the worker unless a HeldBatch still refers to it.
-    /// `previous` is the preceding batch, or null if `batch` is the first.
+    /// Updates the counts after one of the `events` of `batch` was removed, and unlinks the batch
+    /// if no queued event remains. `previous` is the preceding batch, or null if `batch` is the
+    /// first.
     void removed_from(EventBatch& batch, EventBatch* previous);
+    /// Also returns the batch to the worker, unless a HeldBatch still refers to it.
+    void unlink(EventBatch& batch, EventBatch* previous);
 
     ReturnedBatches& returned_;
     // Every linked batch has a queued event at its `position`.

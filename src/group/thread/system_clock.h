@@ -71,9 +71,18 @@ public:
     base::Nanos monotonic() override { return read_monotonic(); }
     base::Nanos elapsed() override { return read_elapsed(); }
     base::Nanos boottime() override;
-    base::Nanos raw() override { return read_raw(); }
+#ifdef __x86_64__
+    std::uint64_t cycles() override {
+        return __builtin_ia32_rdtsc();
+    }
+#endif
+    base::Nanos raw() override {
+        return read_raw();
+    }
     base::Nanos realtime() override;
-    base::Nanos action_time(ActionClock clock) override { return read_action_clock(clock); }
+    base::Nanos action_time(ActionClock clock) override {
+        return read_action_clock(clock);
+    }
     /// The kernel's word on it (KeptBound); nothing where that is no bound, or where nobody has
     /// told the kernel how far TAI is from UTC.
     std::optional<base::Nanos> error_bound(ActionClock clock) override;

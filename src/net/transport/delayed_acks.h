@@ -23,11 +23,11 @@ namespace quorate::net {
 
 class DelayedAcks {
 public:
-    /// A connection is busy if it is read `busy_reads` times within `busy_within`. Heartbeats alone
-    /// never reach that rate. Delaying their ACKs would inflate the sender's estimate of the
-    /// round-trip time.
+    /// A connection is busy if it is read `busy_reads` times within `busy_within`. The heartbeats
+    /// of every timing profile are slower. Delaying their ACKs would inflate the sender's estimate
+    /// of the round-trip time.
     static constexpr int busy_reads = 64;
-    static constexpr base::Nanos busy_within = std::chrono::milliseconds(16);
+    static constexpr base::Nanos busy_within = std::chrono::milliseconds(64);
 
     /// Counts a read and switches TCP_QUICKACK if needed. Call this after each successful recv().
     void note_read(int socket) {

@@ -242,11 +242,15 @@ TEST(MemoryLimits, ThreadsStartDespiteLargeThreadLocalData) {
 }
 
 TEST(MemoryLimits, JoiningAndLeavingAThousandGroupsExhaustsNeitherMemoryNorDescriptors) {
-    Measured member("small", "ulimit -n 256; " + with_limit("-v", 200));
+    // malloc's caches of small blocks pin a random 1.5 to 2.5 MiB of the heap, and would hide a
+    // leak.
+    const std::string uncached =
+        "export GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0; ";
+    Measured member("small", uncached + "ulimit -n 256; " + with_limit("-v", 200));
     ASSERT_TRUE(member.run("cycle 10"));
     const double before = member.mib("mapped");
     ASSERT_TRUE(member.run("cycle 1000"));  // also rejoins the ten groups of the first cycle
-    EXPECT_LT(member.mib("mapped") - before, 13);
+    EXPECT_LT(member.mib("mapped") - before, 12);
 }
 
 }  // namespace

@@ -100,8 +100,6 @@ TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
     const base::PayloadList run =
         encode_messages({MemberId{1, 2}, 7, 0, {}}, {"a", "", "nine byte"});
     const std::vector<std::string> whole = elements_of(run);
-    EXPECT_TRUE(continues_run(whole[0], whole[2], 2));
-    EXPECT_FALSE(continues_run(whole[0], whole[2], 1)) << "it is not the next message";
     EXPECT_TRUE(RunTail(payload_list_of(whole)).empty()) << "the list has no common head";
     EXPECT_EQ(RunTail(run.part(1, 2)).size(), 1U);
     EXPECT_TRUE(RunTail(run.part(2, 1)).empty());
@@ -115,15 +113,10 @@ TEST(RunTail, ReturnsTheDataOfTheFollowingMessages) {
     EXPECT_TRUE(tail.empty());
 }
 
-TEST(RunTail, RejectsAMessageWhoseHeaderDiffersInAnyBit) {
+TEST(RunTail, RejectsAMessageWhosePointerDiffersInAnyBit) {
     const std::string data(8, 'x');
     const base::PayloadList run = encode_messages({MemberId{1, 2}, 7, 0, {}}, {data, data});
-    ASSERT_TRUE(continues_run(run.at(0).view(), run.at(1).view(), 1));
-    for (std::size_t bit = 0; bit < 8 * ordered_head_bytes; ++bit) {
-        std::vector<std::string> both = elements_of(run);
-        both[1][bit / 8] = static_cast<char>(both[1][bit / 8] ^ 1 << bit % 8);
-        EXPECT_FALSE(continues_run(both[0], both[1], 1)) << bit;
-    }
+    ASSERT_EQ(RunTail(run).size(), 1U);
     for (std::size_t bit = 0; bit < 64; ++bit) {
         std::string stored = run.stored().str();
         char& of_pointer = stored[run.bytes(0, 1) + bit / 8];

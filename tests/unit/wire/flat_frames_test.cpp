@@ -99,6 +99,20 @@ TEST(FlatFrames, OfLevel9DecodeToTheirOriginalValues) {
         expect_decodes_to(Payload(kept[i]), {header_with_every_field(), frames[i]});
 }
 
+TEST(ForwardedRun, OfLevel9KeepsItsOffsets) {
+    const std::string starts("\0\0\0\0\x60\0\0\0", 8);
+    const Payload buffer(std::string(112, 'x'));
+    const Payload sent = encode(frame_of(Proposals{{{45, buffer, starts}}}));
+    for (const Payload& bytes :
+         {sent, Payload(kept_bytes("9/forwarded_run.txt", {sent.str()}).at(0))}) {
+        const Frame read = std::get<Frame>(decode(bytes, ""));
+        const Proposal& proposal = std::get<Proposals>(read.body).each.at(0);
+        EXPECT_EQ(proposal.request, 45U);
+        EXPECT_EQ(proposal.command, buffer);
+        EXPECT_EQ(proposal.starts, starts);
+    }
+}
+
 TEST(FlatFrames, KeepRunsThatTheOrdinaryEncodingSplits) {
     const RaftFrame sent{append_of_runs()};
     const raft::Append flat = decoded_append(flat_bytes_of(sent));

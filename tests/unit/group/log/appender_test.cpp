@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/ordered_bytes.h"
+#include "io/inputs.h"
 #include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
@@ -127,45 +129,96 @@ TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
     EXPECT_TRUE(std::holds_alternative<consensus::OpenPoll>(here.last()));
 }
 
-/// Member 2 forwards five commands of type `Kind`, of which the third names member 3 as its sender.
-/// Checks that the others form two runs, and returns them.
-template <class Kind>
-std::vector<Kind> forward_around_a_foreign_command(Appending& here, Kind command) {
+TEST(Appender, StampsForwardedRunsOfRegistryWritesAndDropsAForeignOne) {
+    Appending here;
     const raft::Index before = here.length();
+    consensus::ChangeRegistry change{
+        .from = {}, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
     wire::Proposals proposals;
-    for (command.request = 1; command.request <= 5; ++command.request) {
-        command.from = member(command.request == 3 ? 3 : 2);
-        proposals.each.push_back({command.request, consensus::encode(command)});
+    for (change.request = 1; change.request <= 5; ++change.request) {
+        change.from = member(change.request == 3 ? 3 : 2);
+        proposals.each.push_back({change.request, consensus::encode(change)});
     }
     here.appender->handle_proposals(here.from(2), proposals);
     EXPECT_EQ(here.context.drops[DropCause::garbage], 1U);
     const raft::Entries entries = here.known.raft->log().slice(before + 1, 9, 1 << 20);
     EXPECT_EQ(entries.runs().size(), 2U);
-    std::vector<Kind> appended;
     std::vector<RequestId> requests;
     for (const raft::Entry& entry : entries) {
-        appended.push_back(std::get<Kind>(*consensus::decode(entry.data)));
-        requests.push_back(appended.back().request);
-    }
-    EXPECT_EQ(requests, (std::vector<RequestId>{1, 2, 4, 5}));
-    return appended;
-}
-
-TEST(Appender, StampsForwardedRunsOfRegistryWritesAndDropsAForeignOne) {
-    Appending here;
-    const consensus::ChangeRegistry change{
-        .from = {}, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
-    for (const consensus::ChangeRegistry& each : forward_around_a_foreign_command(here, change)) {
+        const auto each = std::get<consensus::ChangeRegistry>(*consensus::decode(entry.data));
+        requests.push_back(each.request);
         EXPECT_EQ(each.now_ms, here.context.realtime_ms());
         EXPECT_EQ(std::get<registry::Create>(each.parts.at(0)).path, "/a");
     }
+    EXPECT_EQ(requests, (std::vector<RequestId>{1, 2, 4, 5}));
 }
 
-TEST(Appender, AppendsForwardedRunsOfMessagesAndDropsAForeignOne) {
+/// Returns a run of `count` copies of `message`.
+wire::Proposal proposal_of_run(const consensus::OrderedMessage& message, std::size_t count) {
+    consensus::RunEncoder encoder(message, count,
+                                  count * consensus::ordered_size(message.data.size()));
+    for (std::size_t i = 0; i < count; ++i) encoder.add(message.data.view());
+    const base::PayloadList run = std::move(encoder).finish();
+    return {message.request, run.stored(), run.starts()};
+}
+
+TEST(Appender, AppendsAForwardedRunOfMessagesAsOneRun) {
     Appending here;
-    const consensus::OrderedMessage message{{}, 0, 0, Payload("set point")};
-    for (const consensus::OrderedMessage& each : forward_around_a_foreign_command(here, message))
-        EXPECT_EQ(each.data.view(), "set point");
+    const raft::Index before = here.length();
+    here.appender->handle_proposals(
+        here.from(2), {{proposal_of_run({member(2), 7, 0, Payload("set point")}, 3)}});
+    const raft::Entries entries = here.known.raft->log().slice(before + 1, 9, 1 << 20);
+    EXPECT_EQ(entries.runs().size(), 1U);
+    ASSERT_EQ(entries.size(), 3U);
+    const auto last = std::get<consensus::OrderedMessage>(here.last());
+    EXPECT_EQ(last.request, 9U);
+    EXPECT_EQ(last.data.view(), "set point");
+}
+
+TEST(Appender, StampsAForwardedRunOfCommandsWithTheLeadersTime) {
+    Appending here;
+    here.context.options.level = consensus::newest_level;
+    for (const std::uint64_t number : {2, 3}) here.announce(number);
+    const consensus::AddressedCommand addressed{"table", "add 1"};
+    std::string data(addressed.size(), '\0');
+    addressed.write(data.data());
+    consensus::OrderedMessage command{member(2), 7, 12345, Payload(data)};
+    command.for_machine = true;
+    here.appender->handle_proposals(here.from(2), {{proposal_of_run(command, 3)}});
+    here.appender->on_turn();
+    const auto last = std::get<consensus::OrderedMessage>(here.last());
+    EXPECT_EQ(last.request, 9U);
+    EXPECT_EQ(last.sent_ns, here.clock.realtime().count());
+}
+
+TEST(Appender, RejectsEachRequestOfAForwardedRunAfterSteppingDown) {
+    Appending here;
+    here.known.raft->stalled(here.context.time, 1h);
+    const raft::Index before = here.length();
+    here.appender->handle_proposals(here.from(2),
+                                    {{proposal_of_run({member(2), 7, 0, Payload("x")}, 3)}});
+    EXPECT_EQ(here.length(), before);
+    std::vector<RequestId> rejected;
+    for (const auto& reply : here.sent<wire::ProposalReply>()) {
+        EXPECT_EQ(reply.body.error, ErrorCode::no_leader);
+        rejected.push_back(reply.body.request);
+    }
+    EXPECT_EQ(rejected, (std::vector<RequestId>{7, 8, 9}));
+}
+
+TEST(Appender, DropsAForwardedRunThatIsForeignDamagedOrTooLong) {
+    Appending here;
+    const raft::Index before = here.length();
+    const consensus::OrderedMessage own{member(2), 7, 0, Payload("set point")};
+    wire::Proposal truncated = proposal_of_run(own, 3);
+    truncated.starts.remove_suffix(base::PayloadList::start_bytes);
+    wire::Proposal uneven = proposal_of_run(own, 3);
+    uneven.starts.remove_suffix(1);
+    here.appender->handle_proposals(
+        here.from(2), {{proposal_of_run({member(3), 7, 0, Payload("set point")}, 3), truncated,
+                        uneven, proposal_of_run(own, io::max_run_bytes / 100)}});
+    EXPECT_EQ(here.length(), before);
+    EXPECT_EQ(here.context.drops[DropCause::garbage], 4U);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/ordered_bytes.h"
 #include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
@@ -48,6 +49,44 @@ TEST(Forwarder, StartsANewFrameAfterTheBatchSizeIsExceeded) {
     ASSERT_EQ(frames.size(), 2u);
     EXPECT_EQ(frames[0].body.each.size(), 2u);
     EXPECT_EQ(frames[1].body.each.size(), 1u);
+}
+
+base::PayloadList run_of_three() {
+    const consensus::OrderedMessage first{member(1), 7, 0, Payload("x")};
+    consensus::RunEncoder encoder(first, 3, 3 * consensus::ordered_size(1));
+    for (const char* const data : {"x", "y", "z"}) encoder.add(data);
+    return std::move(encoder).finish();
+}
+
+TEST(Forwarder, SendsARunWholeOnlyToALeaderThatHasAnnouncedItsLevel) {
+    Forwarding here;
+    const base::PayloadList run = run_of_three();
+    here.forwarder.add_run(7, run);
+    EXPECT_TRUE(here.forwarder.flush());
+    auto frames = here.sent<wire::Proposals>();
+    ASSERT_EQ(frames.size(), 1U);
+    ASSERT_EQ(frames[0].body.each.size(), 3U);
+    EXPECT_EQ(frames[0].body.each[2].request, 9U);
+    EXPECT_EQ(frames[0].body.each[2].command, run.at(2));
+    EXPECT_EQ(frames[0].body.each[2].starts, "");
+
+    here.announce(2);
+    here.forwarder.add_run(7, run);
+    EXPECT_TRUE(here.forwarder.flush());
+    frames = here.sent<wire::Proposals>();
+    ASSERT_EQ(frames.size(), 1U);
+    ASSERT_EQ(frames[0].body.each.size(), 1U);
+    EXPECT_EQ(frames[0].body.each[0].command, run.stored());
+    EXPECT_EQ(frames[0].body.each[0].starts, run.starts());
+}
+
+TEST(Forwarder, ReportsEachRequestOfARunThatCannotBeSent) {
+    Forwarding here;
+    here.announce(2);
+    here.transport.is_full = true;
+    here.forwarder.add_run(7, run_of_three());
+    EXPECT_FALSE(here.forwarder.flush());
+    EXPECT_EQ(here.stuck, (std::vector<std::uint64_t>{7, 8, 9}));
 }
 
 TEST(Forwarder, LaterProposalsDoNotOvertakeAnUnsentOne) {
