@@ -507,10 +507,6 @@ std::size_t Registry::Impl::notify_session(Session now) {
 
 std::size_t Registry::Impl::dispatch_due() {
     group::Watchers& listeners = backend_->listeners;
-    if (listeners.empty()) {
-        checked_session_.reset();  // The check below reads three clocks.
-        return 0;
-    }
     if (session_has_changed()) listeners.schedule_all();
     if (listeners.has_timers()) listeners.schedule_timed(backend_->monotonic());
     std::size_t handled = 0;

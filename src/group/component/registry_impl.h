@@ -137,8 +137,8 @@ private:
     bool is_notifying_ = false;
     std::uint64_t followed_ = 0;  ///< LeaseSignals::registry_published, read before the last follow
     /// The session id, whether the session's lease was valid, the highest revoked lock token and
-    /// the group's size, as of the last session_has_changed(). Empty while there is no listener.
-    std::optional<std::tuple<std::uint64_t, bool, std::uint64_t, std::uint32_t>> checked_session_;
+    /// the group's size, as of the last session_has_changed().
+    std::tuple<std::uint64_t, bool, std::uint64_t, std::uint32_t> checked_session_{};
     std::vector<std::string_view> watched_;  ///< a reused buffer for collecting the watched paths
     std::vector<std::string> published_paths_;  ///< the watched paths last published to the worker
 };
