@@ -3,7 +3,7 @@ if(POLICY CMP0177)
   cmake_policy(SET CMP0177 NEW)  # normalizes install destinations
 endif()
 # C is enabled because the libatomic check in Cap'n Proto's package file compiles only as C.
-project(quorate VERSION 0.5.0 LANGUAGES C CXX)
+project(quorate VERSION 0.6.0 LANGUAGES C CXX)
 # The C++ ABI may change with each minor version. The sonames and the library packages' names carry this version.
 set(quorate_abi ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 set(quorate_c_abi 1)  # the soname of libquorate-c, which stays the same across releases

@@ -7,12 +7,12 @@ from machines import SOURCES, Machine, output_of
 
 CORE = {"libc6", "libstdc++6", "libzmq5", "libsodium23", "libssl3", "libcapnp-0.9.2"}
 NEEDS = {
-    "libquorate0.5": CORE,
+    "libquorate0.6": CORE,
     "libquorate-c1": CORE,
-    "libquorate-dev": {"libquorate0.5", "libquorate-c1", "libquorate-testing0.5", "libcapnp-dev"},
-    "libquorate-testing0.5": {"libquorate0.5"},
-    "libquorate-ensemble0.5": {"libquorate0.5", "libzookeeper-mt2"},
-    "libquorate-ensemble-dev": {"libquorate-ensemble0.5", "libquorate-dev"},
+    "libquorate-dev": {"libquorate0.6", "libquorate-c1", "libquorate-testing0.6", "libcapnp-dev"},
+    "libquorate-testing0.6": {"libquorate0.6"},
+    "libquorate-ensemble0.6": {"libquorate0.6", "libzookeeper-mt2"},
+    "libquorate-ensemble-dev": {"libquorate-ensemble0.6", "libquorate-dev"},
     "quorate": CORE | {"libboost-program-options1.74.0"},
     "python3-quorate": CORE | {"python3"},
     "quorate-doc": set(),

@@ -20,15 +20,15 @@ files() { (cd "$root" && find . -path ./var/lib/dpkg -prune -o ! -type d -print 
 before=$(files)
 in_root --install "$room"/packed/*.deb >"$room/install.log"
 
-# Check that an upgrade from 0.4.0 shows the notice, and that a first installation does not.
+# Check that an upgrade from 0.5.0 shows the notice, and that a first installation does not.
 if grep -e --trust-network "$room/install.log"; then exit 1; fi
-DPKG_ROOT=$root "$root/var/lib/dpkg/info/quorate.postinst" configure 0.4.0-1 | grep -e --trust-network
+DPKG_ROOT=$root "$root/var/lib/dpkg/info/quorate.postinst" configure 0.5.0-1 | grep -e --trust-network
 zgrep -e --trust-network "$root/usr/share/doc/quorate/NEWS.Debian.gz"
 
-libdir=$(dirname "$(find "$root/usr" -name 'libquorate.so.0.5')")
+libdir=$(dirname "$(find "$root/usr" -name 'libquorate.so.0.6')")
 export LD_LIBRARY_PATH="$libdir" PKG_CONFIG_PATH="$libdir/pkgconfig"
 "$here/make_and_run.sh" "$room/make" PKG_CONFIG="pkg-config --define-variable=prefix=$root/usr"
-readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate.so.0.5'
+readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate.so.0.6'
 if readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate_testing'; then exit 1; fi
 cmake -S "$here/component" -B "$room/component" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
 cmake --build "$room/component" --target component
@@ -46,7 +46,7 @@ for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$m
 cmake -S "$manual/examples" -B "$room/examples" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
 cmake --build "$room/examples" --target example_lock example_tests
 "$room/examples/example_tests"
-readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.5'
+readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.6'
 
 if command -v doxygen >/dev/null; then "$here/api_reference.sh" "$manual/api"; fi
 # Check that the library package has a shlibs file: only the documentation package may skip the shared library scan.

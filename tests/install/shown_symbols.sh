@@ -3,10 +3,10 @@
 #   shown_symbols.sh FOLDER
 set -eu
 for library in quorate quorate_observe quorate_testing quorate_ensemble; do
-    found=$(find "$1" -name "lib$library.so.0.5")
+    found=$(find "$1" -name "lib$library.so.0.6")
     # The ensemble library is built only if Apache's C client is installed.
     [ "$found" ] || [ $library != quorate_ensemble ] || continue
-    readelf -d "$found" | grep "soname: \[lib$library.so.0.5\]"
+    readelf -d "$found" | grep "soname: \[lib$library.so.0.6\]"
     symbols=$(nm -DC --defined-only "$found" | cut -d' ' -f3-)
     [ "$symbols" ]
     if echo "$symbols" | grep -vE '^((typeinfo|typeinfo name|vtable) for )?quorate::' ||

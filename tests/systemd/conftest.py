@@ -9,7 +9,7 @@ import pytest
 from plant import Plant
 
 # The development packages are left out, because they would add a compiler's worth of dependencies to the image.
-PACKAGES = ["quorate", "quorate-doc", "libquorate0.5", "python3-quorate"]
+PACKAGES = ["quorate", "quorate-doc", "libquorate0.6", "python3-quorate"]
 
 
 @pytest.fixture(scope="session")
