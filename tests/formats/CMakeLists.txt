@@ -1,6 +1,6 @@
 # Starts groups from the samples that the releases wrote, with one test for each release.
-add_executable(sample_member releases/sample_member.cpp)
-target_link_libraries(sample_member PRIVATE quorate::quorate nlohmann_json::nlohmann_json test_flags)
+add_executable(sample_member releases/sample_member.cpp releases/wall_clock.cpp)
+target_link_libraries(sample_member PRIVATE quorate::quorate nlohmann_json::nlohmann_json test_flags ${CMAKE_DL_LIBS})
 
 file(GLOB archives CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/releases/*.tar.xz)
 foreach(archive IN LISTS archives)

@@ -8,13 +8,16 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from members import Programs, describe_files, expect_equal, reopen, use_configuration, use_own_network, work_directory
+from members import (Programs, describe_files, expect_equal, probe_epoch, reopen, use_configuration, use_own_network,
+                     work_directory)
 
 
 def check(programs: Programs, folder: Path) -> None:
     sample = json.loads((folder / "sample.json").read_text())
     if "rosters" in sample:
         expect_equal("rosters", use_configuration(programs, folder), sample["rosters"])
+    elif "volatile" in sample:
+        probe_epoch(programs, folder, sample)
     else:
         expect_equal("stored", describe_files(programs, folder, sample), sample["stored"])
         expect_equal("probed", reopen(programs, folder, sample), sample["probed"])

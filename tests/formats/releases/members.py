@@ -2,6 +2,7 @@
 import ctypes
 import fcntl
 import json
+import os
 import select
 import shutil
 import signal
@@ -18,6 +19,7 @@ from typing import Any
 Json = Any
 DEADLINE_S = 60
 ORDERS = "/quorate-run/control"
+BUDGET, EXTENDED_BUDGET = "/recipes/budget", "/recipes/extended"
 UNDECIDED = ("unknown_outcome", "no_leader", "no_quorum")  # the errors that a stall or an election causes
 
 
@@ -74,12 +76,15 @@ def expect_equal(where: str, found: Json, expected: Json) -> None:
 
 
 class Member:
-    """A process of sample_member. Its data directory is `folder`/NAME."""
+    """A process of sample_member. Its data directory is `folder`/NAME. A volatile one keeps its state in `folder`."""
 
-    def __init__(self, program: Path, folder: Path, options: Json) -> None:
+    def __init__(self, program: Path, folder: Path, options: Json, clock_shift_s: int) -> None:
         self.name, self.options = options["name"], options
+        environment = {**os.environ, "SAMPLE_CLOCK_SHIFT_S": str(clock_shift_s)}  # see wall_clock.cpp
+        if not options.get("durable", True):
+            environment["STATE_DIRECTORY"] = str(folder)
         self.process = subprocess.Popen([program, json.dumps(options)], cwd=folder, stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True)
+                                        stdout=subprocess.PIPE, text=True, env=environment)
 
     def attempt(self, command: str, **arguments: Json) -> Json:
         """Returns the response to a command, which has the key "error" if the request failed."""
@@ -136,8 +141,8 @@ class Member:
 class Group:
     """The running members of a sample. Leaving the `with` block kills them all at once."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, folder: Path, clock_shift_s: int = 0) -> None:
+        self.folder, self.clock_shift_s = folder, clock_shift_s
         self.members: dict[str, Member] = {}
 
     def __enter__(self) -> "Group":
@@ -153,7 +158,7 @@ class Group:
 
     def start(self, programs: Programs, *members: Json) -> None:
         for options in members:
-            self.members[options["name"]] = Member(programs.member, self.folder, options)
+            self.members[options["name"]] = Member(programs.member, self.folder, options, self.clock_shift_s)
 
     def holders(self) -> list[Member]:
         """Returns the members that hold the data."""
@@ -207,17 +212,37 @@ def probe_exactly_once(member: Member, sample: Json) -> Json:
     return found
 
 
-def probe_recipes(member: Member) -> Json:
-    """Returns the queue's items, and a new holder's share and total once it has freed the former holder's claim."""
+def probe_budget(member: Member, path: str, share: Callable[[int], int]) -> Json:
+    """Frees the former holder's claim. Returns a new holder's share and the total, once that is share(total)."""
+    records = {child for child in member("nodes") if child.startswith(path + "/share-")}
+    member("want", path=path, amount=1000)
+    until("the former holder's record to go", lambda: not records & member("nodes").keys())
+    found = until("the whole budget", lambda: member("want", path=path, amount=1000),
+                  lambda found: found[0] == share(found[1]))
+    member.leave_budget()
+    return found
+
+
+def probe_recipes(member: Member, nodes: Json) -> Json:
+    """Returns the queue's items, and the state of the budgets among the recorded `nodes`."""
     for _ in range(3):
         member("take")
     taken = until("the queue's items", lambda: member("events")["taken"], lambda items: len(items) == 3)
-    records = {path for path in member("nodes") if "/share-" in path}
-    member("want", amount=1000)
-    until("the former holder's record to go", lambda: not records & member("nodes").keys())
-    share = until("the whole budget", lambda: member("want", amount=1000), lambda found: found[0] == found[1] - 2 * 6)
-    member.leave_budget()
-    return {"taken": taken, "budget": share}
+    found = {"taken": taken, "budget": probe_budget(member, BUDGET, lambda total: total - 2 * 6)}
+    if EXTENDED_BUDGET in nodes:
+        found["extended"] = probe_budget(member, EXTENDED_BUDGET, lambda _: 200 - 6)  # the branch is the limit
+        setting = BUDGET + "/setting"  # a holder rewrites it unless it accepts the seal
+        expect_equal(setting, member("nodes")[setting]["version"], nodes[setting]["version"])
+    return found
+
+
+def probe_epoch(programs: Programs, folder: Path, sample: Json) -> None:
+    """Checks that a volatile group's epoch rises although the clock is a year behind the recording."""
+    with Group(folder, sample["recorded_s"] - 365 * 86_400 - int(time.time())) as group:
+        group.start(programs, sample["volatile"])
+        group.settle()
+        epoch = group.members["m0"]("status")["token"][0]
+        assert epoch > sample["epoch"], f"the epoch {epoch} does not exceed {sample['epoch']}"
 
 
 def probe_orders(programs: Programs, group: Group) -> Json:
@@ -251,13 +276,15 @@ def probe(group: Group, sample: Json) -> Json:
         for name, yes in votes.items():
             group.members[name].decide("vote", poll=poll, yes=yes)
         found["results"][poll] = until("a poll's result", lambda: first("events")["results"].get(poll))
+        if "recorded_s" in sample:  # from 0.6.0 on
+            found["results"][poll].append(first("events")["undecided"][poll])
     for poll in sample["pending_actions"]:
         first.complete("cancel", if_applied=("too_late", "unknown_poll"), poll=poll)
         found["cancelled"][poll] = until("a cancellation", lambda: first("events")["cancelled"].get(poll))
     if "numbered" in sample:
         found["numbered"] = probe_exactly_once(first, sample)
     if "/recipes" in sample["contents"]["nodes"]:
-        found["recipes"] = probe_recipes(first)
+        found["recipes"] = probe_recipes(first, sample["contents"]["nodes"])
     if "empty_seats" in sample:  # a new poll shows which seats count as absent
         poll = first.complete("poll", data="new", min_yes=0)["poll"]
         first.complete("vote", if_applied=("too_late",), poll=poll, yes=False)
@@ -282,8 +309,10 @@ def reopen(programs: Programs, folder: Path, sample: Json) -> Json:
     if is_backup:
         programs.run(folder, "restore", "--input", "backup", "--data-dir", sample["members"][0]["name"])
     expected, token, probed = sample["contents"], sample["token"], None
+    # Two hours after the recording, a poll of one hour has timed out, and those of a day are still open.
+    clock_shift_s = sample["recorded_s"] + 2 * 3600 - int(time.time()) if "recorded_s" in sample else 0
     for start in "first start", "second start":
-        with Group(folder) as group:
+        with Group(folder, clock_shift_s) as group:
             group.start(programs, *sample["members"])
             group.settle(sample.get("empty_seats", 0))
             first = group.holders()[0]

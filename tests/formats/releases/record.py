@@ -7,13 +7,14 @@ import shutil
 import socket
 import struct
 import subprocess
+import time
 import zlib
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from members import (DEADLINE_S, Group, Json, Member, Programs, describe_files, read_contents, read_identity, reopen,
-                     until, use_configuration, use_own_network, work_directory)
+from members import (BUDGET, DEADLINE_S, EXTENDED_BUDGET, Group, Json, Member, Programs, describe_files,
+                     read_contents, read_identity, reopen, until, use_configuration, use_own_network, work_directory)
 
 HERE = Path(__file__).resolve().parent
 YEAR_2100_S = 4_102_444_800
@@ -28,9 +29,10 @@ def build_programs(build: Path, work: Path) -> Programs:
                         int(level[1]) if level else 0)
     if programs.level > 0:
         subprocess.run(["c++", "-std=c++20", "-w", f"-DLEVEL={programs.level}", f"-I{source}/include",
-                        f"-I{build}/include", HERE / "sample_member.cpp", "-o", programs.member, "-Wl,--start-group",
-                        *build.glob("src/libquorate_*.a"), "-Wl,--end-group",
-                        *"-lcapnp -lkj -lzmq -lsodium -lssl -lcrypto -lz -latomic".split()], check=True)
+                        f"-I{build}/include", HERE / "sample_member.cpp", HERE / "wall_clock.cpp",
+                        "-o", programs.member, "-Wl,--start-group", *build.glob("src/libquorate_*.a"),
+                        "-Wl,--end-group", *"-lcapnp -lkj -lzmq -lsodium -lssl -lcrypto -lz -latomic".split()],
+                       check=True)
     return programs
 
 
@@ -41,6 +43,8 @@ class Recording(Group):
         super().__init__(folder)
         self.host, self.release = host, release
         self.sample: Json = {"machines": {}, "open_polls": {}, "pending_actions": []}
+        if release.level >= 9:
+            self.sample["recorded_s"] = int(time.time())
 
     def plan(self, count: int, last: Json = None, **options: Json) -> list[Json]:
         """Sets and returns the options of `count` members. The last one also gets `last`."""
@@ -96,12 +100,22 @@ class Recording(Group):
             self.set_stat(member, "/config/limits" if tag else "/queue")
         if level >= 3:
             self.attempt(member, "retime", heartbeat_ms=120 + len(tag))
+        self.write_machines(member, tag)
+        if level >= 9:
+            member("send", data="burst", burst=8)
+            member("submit", machine="plain" + tag, data="burst", burst=8)
+            member("create", path="/burst/item-", sequential=True, burst=8)
+
+    def write_machines(self, member: Member, tag: str = "") -> None:
+        """Attempts each feature of state machines that the release has."""
+        level = self.release.level
         for name, version in [("plain" + tag, 0)] * (level >= 4) + [("versioned" + tag, 2)] * (level >= 5):
             # The long command causes a checkpoint.
             if member.attempt("submit", machine=name, version=version, data="first", padding=5000).get("error"):
                 continue
             for replica in self.holders():
-                if replica.process.args[0] == self.release.member:
+                # A member before 0.5.0 may lack state machines, or their versions.
+                if level >= 9 or replica.process.args[0] == self.release.member:
                     replica.sync("sync_machine", machine=name, version=version)
             member("submit", machine=name, data="second")
             self.sample["machines"][name] = version
@@ -117,14 +131,13 @@ class Recording(Group):
             return self.attempt(member, "submit_once", machine=machine, source=source, sequence=sequence, data="echo",
                                 **arguments)
 
-        def propose(command: str) -> Json:
-            member("propose", machine=machine, data=command, wait=False)
-            return {"poll": until("a proposal", lambda: member("events")["proposals"].get(command))}
-
         if not submit("early", 2):
             assert not self.attempt(member, "propose", machine=machine, data="refused")
             return
         submit("early", 3)
+        # A checkpoint stores the replies to all members but its writer, so two members get a repeated one.
+        for each in member, self.members["m0" if member.name == "m1" else "m1"]:
+            each("submit_once", machine=machine, version=2, source="early", sequence=3, data="echo")
         submit("long", 1, padding=5000)  # causes a checkpoint, and its reply is too long to be kept
         until("the checkpoint", lambda: member("command_bytes").get(machine) == 0)
         for sequence in 1, 2, 2:
@@ -132,19 +145,44 @@ class Recording(Group):
         self.sample["numbered"] = {"machine": machine, "sources": {"early": 3, "long": 1, "late": 2}}
         voters = self.voters()
         for outcome in "yes", "no":
-            poll = self.vote(propose(f"echo {outcome}"), voters[:-1])
+            poll = self.vote(self.propose(member, machine, outcome), voters[:-1])
             self.vote({"poll": poll}, voters[-1:], yes=outcome == "yes")
             assert until("a poll's result", lambda: member("events")["results"].get(poll))[0] == outcome
-        self.sample["open_polls"][self.vote(propose("echo open"), voters[:-1])] = {voters[-1].name: True}
+        poll = self.vote(self.propose(member, machine, "open"), voters[:-1])
+        self.sample["open_polls"][poll] = {voters[-1].name: True}
+
+    def propose(self, member: Member, machine: str, text: str, **arguments: Json) -> Json:
+        """Opens a proposal in which m1 is asked, and returns a response that names its poll."""
+        command = f"echo {text} {machine}"
+        member("propose", machine=machine, data=command, wait=False, **arguments)
+        return {"poll": until("a proposal", lambda: self.members["m1"]("events")["proposals"].get(command))}
+
+    def write_named_voters(self, member: Member, machine: str) -> None:
+        """Leaves polls, proposals and an action that m1's yes decides, which it could not without `voters`."""
+        if not (done := self.attempt(member, "poll", data="named", voters=["m1"])):
+            return
+        action = member("action", data="named", at_s=YEAR_2100_S, voters=["m1"])
+        for closing in action, self.propose(member, machine, "named yes", voters=["m1"]):
+            poll = self.vote(closing, [self.members["m1"]])
+            assert until("a poll's result", lambda: member("events")["results"].get(poll))[0] == "yes"
+        self.sample["pending_actions"].append(action["poll"])
+        for opened in done, self.propose(member, machine, "named open", voters=["m1"]):
+            self.sample["open_polls"][opened["poll"]] = {"m1": True}
+        # This poll's result names the absent voter.
+        done = member("poll", data="named absent", min_yes=0, voters=["m0", "m1", "spare"])
+        self.sample["open_polls"][self.vote(done, [self.members["m0"]])] = {"m1": False}
 
     def write_recipes(self, member: Member) -> None:
-        """Leaves queue items of three priorities, and a budget with a changed total and a former holder's claim."""
+        """Leaves queue items of three priorities, and budgets with a changed total and a former holder's claim."""
         for priority in 200, 100, 7:
             member("put", data=f"priority {priority}", priority=priority)
-        member("want", amount=63)
-        member("set_total", total=500)
-        until("a share", lambda: member("want", amount=63) == [63, 500])
-        member.leave_budget()
+        for path in [BUDGET] + [EXTENDED_BUDGET] * (self.release.level >= 9):
+            member("want", path=path, amount=63)
+            member("set_total", total=(total := 500))
+            if path == EXTENDED_BUDGET:  # unlike a higher total, a lower one outlasts a restart
+                member("set_total_for", total=(total := 300))
+            until("a share", lambda: member("want", path=path, amount=63) == [63, total])
+            member.leave_budget()
 
     def set_stat(self, member: Member, path: str) -> None:
         """Sends SetStat as a ZooKeeper client, and leaves the client's session open."""
@@ -166,7 +204,7 @@ class Recording(Group):
 
     def voters(self) -> list[Member]:
         """Returns the electorate of a poll."""
-        return [each for each in self.holders() if not each.options.get("tie_breaker")]
+        return [each for each in self.holders() if not each.options.keys() & {"tie_breaker", "observer"}]
 
     def vote(self, done: Json, members: list[Member], yes: bool = True) -> str:
         """Lets `members` vote in the poll that the response `done` names, and returns its id."""
@@ -229,6 +267,9 @@ def everything(group: Recording, last: Json = None, **options: Json) -> Member:
     if group.release.level >= 8:
         group.write_recipes(member)
     group.write_polls(member)
+    if group.release.level >= 9:
+        group.write_named_voters(member, "versioned")
+        group.sample["open_polls"][member("poll", data="expires", hours=1)["poll"]] = {}
     return member
 
 
@@ -335,6 +376,34 @@ def maintenance(group: Recording) -> None:
     group.finish(member)
 
 
+def observer(in_snapshot: bool) -> Callable[[Recording], None]:
+    """Returns a scenario in which an observer abstains, and submits commands that the others confirm or drop."""
+    def scenario(group: Recording) -> None:
+        options = {"kept_entries": 100} if in_snapshot else {}
+        member = group.found(4, {"observer": True, "abstains": True}, size=3, **options)
+        watcher = group.members["m3"]
+        group.write_basics(member)
+        # Two votes are a majority only while the observer abstains.
+        poll = group.vote(member("poll", data="abstained", min_yes=0), [member])
+        group.sample["open_polls"][poll] = {"m1": True}
+        group.write_machines(watcher)
+        assert watcher.attempt("submit", machine="plain", data="fail")["error"] == "machine_failed"
+        for each in group.holders():
+            each.sync("sync_machine", machine="plain")
+        if in_snapshot:
+            group.force_snapshot(member)
+        group.finish(member)
+        del watcher.options["abstains"]  # after the restart, it has only the stored abstentions
+    return scenario
+
+
+def epoch(group: Recording) -> None:
+    """Leaves the file in which a volatile member keeps its epoch."""
+    member = group.found(1, durable=False)
+    until("the epoch's file", (group.folder / "epoch-sample.A").exists)
+    group.sample = {"volatile": member.options, "epoch": member("status")["token"][0], "recorded_s": int(time.time())}
+
+
 def mixed(previous: Programs, completes: bool) -> Callable[[Recording], None]:
     """Returns a scenario in which a rolling update from `previous` is interrupted, or `completes`.
 
@@ -357,6 +426,8 @@ def mixed(previous: Programs, completes: bool) -> Callable[[Recording], None]:
                 update(options)
             group.write_features(group.members["m1"], "-updated")
         group.write_polls(group.members["m0"])
+        if group.release.level >= 9:
+            group.write_named_voters(group.members["m0"], "versioned-updated")
         group.finish(group.members["m0"])
     return scenario
 
@@ -399,6 +470,8 @@ def scenarios(release: Programs, previous: list[Programs]) -> dict[str, Callable
     if release.level >= 8:
         chosen += [absent, maintenance]
     found = {scenario.__name__: scenario for scenario in chosen}
+    if release.level >= 9:
+        found.update(observer_log=observer(False), observer_snapshot=observer(True), epoch=epoch)
     for older in previous:
         found[f"mixed_with_level_{older.level}"] = mixed(older, completes=False)
         found[f"updated_from_level_{older.level}"] = mixed(older, completes=True)

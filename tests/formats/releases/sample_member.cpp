@@ -1,4 +1,4 @@
-// A durable member that members.py drives. It is linked against a release to record that release's
+// A member that members.py drives. It is linked against a release to record that release's
 // samples, and against the current library to open them, so it uses only the public API.
 //
 // Its argument holds its options as JSON. Each line of standard input is a JSON command, and gets
@@ -14,12 +14,13 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "quorate/quorate.h"
 
 // The newest protocol level of the linked library, which determines its API. record.py defines it.
 #ifndef LEVEL
-#define LEVEL 8
+#define LEVEL 9
 #endif
 #if LEVEL >= 4
 #include "quorate/state_machine.h"
@@ -78,10 +79,11 @@ void add_nodes(const Node& node, const std::string& path, Json& nodes) {
 #if LEVEL >= 4
 /// A state machine whose state lists every command with its CommandInfo.
 struct Journal : StateMachine {
-    Journal(Group& group, const std::string& name, const ReplicatedOptions& options)
-        : replica(group, name, *this, options) {}
+    Journal(Group& group, const std::string& name, const ReplicatedOptions& options, bool can_fail)
+        : throws(can_fail), replica(group, name, *this, options) {}
 
     std::string apply(std::string_view command, const CommandInfo& info) override {
+        if (throws && command == "fail") throw std::runtime_error("as the sample requests");
         lines += std::to_string(info.index) + " " + info.sender.hex() + " " +
                  std::to_string(info.timestamp_ns) + " " + describe(command) + "\n";
         // The samples store digests of replies, so a command's reply must never change.
@@ -91,16 +93,19 @@ struct Journal : StateMachine {
     std::string snapshot() const override { return lines; }
     void restore(std::string_view snapshot) override { lines = snapshot; }
 
+    bool throws;  ///< whether apply() throws for the command "fail"
     std::string lines;
     Replicated replica;
 };
 #endif
 
 Group& join(Coordinator& coordinator, const Json& given) {
-    GroupSpec spec{.size = given.at("size"), .timing = slow_timing(100), .durable = true};
+    GroupSpec spec{.size = given.at("size"), .timing = slow_timing(100)};
+    spec.durable = given.value("durable", true);
     spec.max_voters = given.value("max_voters", spec.max_voters);
     MemberOptions options;
     options.role = given.value("witness", false) ? Role::witness : Role::member;
+    if (given.value("observer", false)) options.role = Role::observer;
     options.listen = given.at("listen");
     options.seeds = given.at("seeds");
     options.beacon = "";
@@ -108,8 +113,10 @@ Group& join(Coordinator& coordinator, const Json& given) {
     options.clock_error = 1ms;
     options.message_bytes = 2 << 20;
     options.kept_entries = given.value("kept_entries", options.kept_entries);
-    options.data_dir = given.at("name");
-    options.replay_from = 1;
+    if (spec.durable) {
+        options.data_dir = given.at("name");
+        options.replay_from = 1;
+    }
 #if LEVEL >= 7
     spec.pair = given.value("pair", false);
     options.tie_breaker = given.value("tie_breaker", false);
@@ -119,7 +126,8 @@ Group& join(Coordinator& coordinator, const Json& given) {
 
 class Member {
 public:
-    Member(Coordinator& coordinator, Group& group) : coordinator_(coordinator), group_(group) {
+    Member(Coordinator& coordinator, Group& group, const Json& options)
+        : coordinator_(coordinator), group_(group), is_observer_(options.value("observer", false)) {
         group.on_replay([this](const Replay& replay) { events_["replay_from"] = replay.from; });
         group.on_message([this](const Message& message) {
             events_["messages"].push_back(
@@ -131,11 +139,17 @@ public:
 #if LEVEL >= 8
             if (result.absent != 0) events_["results"][result.poll.hex()].push_back(result.absent);
 #endif
+#if LEVEL >= 9
+            events_["undecided"][result.poll.hex()] = result.undecided;
+#endif
         });
 #if LEVEL >= 8
-        group.on_vote_request([this](const VoteRequest& request) {
-            if (!request.machine.empty()) events_["proposals"][request.topic] = request.poll.hex();
-        });
+        if (!options.value("abstains", false)) {
+            group.on_vote_request([this](const VoteRequest& request) {
+                if (!request.machine.empty())
+                    events_["proposals"][request.topic] = request.poll.hex();
+            });
+        }
 #endif
         group.on_action_cancelled([this](const ActionCancelled& action) {
             events_["cancelled"][action.poll.hex()] = action.scheduled.count();
@@ -168,7 +182,7 @@ public:
                 bytes[each.name] = each.command_bytes;
             return bytes;
         }
-        if (name == "want") return want(command.at("amount"));
+        if (name == "want") return want(command.at("path"), command.at("amount"));
         if (name == "leave_budget") {
             budget_.reset();
             return {};
@@ -178,6 +192,8 @@ public:
             return {};
         }
 #endif
+        // The library appends the requests of a burst as runs.
+        for (int i = 1; i < command.value("burst", 1); ++i) request(name, command);
         const Request pending = request(name, command);
         if (!command.value("wait", true)) return {};
         const auto done = group_.await(pending, 20s);
@@ -213,6 +229,20 @@ private:
                 {"heartbeat_ms", group_.spec().timing.heartbeat / 1ms}};
     }
 
+    /// Returns the VoteOptions or ActionOptions of `command`.
+    template <class Options>
+    static Options poll_options(const Json& command, int default_hours) {
+        Options options{.kind = command.contains("min_yes") ? Voting::majority : Voting::consensus,
+                        .timeout = 1h * command.value("hours", default_hours)};
+#if LEVEL >= 5
+        options.min_yes = command.value("min_yes", 0U);
+#endif
+#if LEVEL >= 9
+        options.voters = command.value("voters", std::vector<std::string>{});
+#endif
+        return options;
+    }
+
     Request request(const std::string& name, const Json& command) {
         Registry& registry = group_.registry();
         const std::string path = command.value("path", "");
@@ -243,16 +273,10 @@ private:
         if (name == "cancel") return group_.cancel_action(poll);
         if (name == "action") {
             return group_.request_action(data, std::chrono::seconds(command.at("at_s")),
-                                         {.kind = Voting::consensus, .timeout = 1h});
+                                         poll_options<ActionOptions>(command, 1));
         }
-        if (name == "poll") {
-            VoteOptions options{.kind = Voting::consensus, .timeout = 24h};
-            if (command.contains("min_yes")) options.kind = Voting::majority;
-#if LEVEL >= 5
-            options.min_yes = command.value("min_yes", 0U);
-#endif
-            return group_.request_vote(data, options);
-        }
+        if (name == "poll")
+            return group_.request_vote(data, poll_options<VoteOptions>(command, 24));
 #if LEVEL >= 3
         if (name == "retime") return group_.retime(slow_timing(command.at("heartbeat_ms")));
 #endif
@@ -272,12 +296,14 @@ private:
                                                         command.at("sequence"), data);
         }
         if (name == "propose") {
-            return journal(command).replica.propose(data,
-                                                    {.kind = Voting::consensus, .timeout = 24h});
+            return journal(command).replica.propose(data, poll_options<VoteOptions>(command, 24));
         }
         if (name == "set_total") return budget_.value().set_total(command.at("total"));
         if (name == "put") return queue().put(data, Queue::Priority{command.at("priority")});
         if (name == "ready") return group_.set_ready(true);
+#endif
+#if LEVEL >= 9
+        if (name == "set_total_for") return budget_.value().set_total(command.at("total"), 24h);
 #endif
         throw std::invalid_argument("unknown command " + name);
     }
@@ -290,17 +316,24 @@ private:
         options.version = command.value("version", 0U);
 #endif
         const std::string name = command.at("machine");
-        return journals_.try_emplace(name, group_, name, options).first->second;
+        return journals_.try_emplace(name, group_, name, options, !is_observer_).first->second;
     }
 
     std::map<std::string, Journal> journals_;
 #endif
 #if LEVEL >= 8
-    /// Joins the budget if necessary. Returns this holder's share and the total.
-    Json want(std::uint64_t amount) {
-        const BudgetOptions options{
-            .total = 400, .floor = 6, .release_time = 50ms, .hold_time = 200ms};
-        if (!budget_) budget_.emplace(group_.registry(), "/recipes/budget", options);
+    /// Joins the budget at `path` if necessary. Returns this holder's share and the total.
+    Json want(const std::string& path, std::uint64_t amount) {
+        BudgetOptions options{.total = 400, .floor = 6, .release_time = 50ms, .hold_time = 200ms};
+#if LEVEL >= 9
+        if (path.ends_with("extended")) {
+            options.within = {{.name = "feeder", .total = 200, .holders = 2}};
+            options.priority = 3;
+            options.weight = 2;
+            options.minimum = 10;
+        }
+#endif
+        if (!budget_) budget_.emplace(group_.registry(), path, options);
         budget_->want(amount);
         if (const auto problem = budget_->problem()) return {{"error", problem->message}};
         return {budget_->held(), budget_->total()};
@@ -315,6 +348,7 @@ private:
 #endif
     Coordinator& coordinator_;
     Group& group_;
+    bool is_observer_;
     Json events_ = {{"replay_from", 0},          {"messages", Json::array()},
                     {"results", Json::object()}, {"proposals", Json::object()},
                     {"taken", Json::array()},    {"cancelled", Json::object()}};
@@ -326,7 +360,7 @@ int main(int argc, char** argv) {
     if (argc != 2) return 64;
     const Json options = Json::parse(argv[1]);
     Coordinator coordinator{{.component = options.at("name")}};
-    Member member(coordinator, join(coordinator, options));
+    Member member(coordinator, join(coordinator, options), options);
     for (std::string line;;) {
         // The driver waits for each response, so std::cin never buffers a second line.
         pollfd ready[] = {{0, POLLIN, 0}, {coordinator.descriptor(), POLLIN, 0}};
