@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the previous release, and runs test_rollback.py with it and build/release. Arguments go to pytest."""
+"""Builds the previous release, and runs the tests of this folder with it and build/release. Arguments go to pytest."""
 
 import os
 import subprocess
@@ -23,7 +23,7 @@ def main() -> int:
     build_release()
     paths = f"{ROOT}/build/release/python:{ROOT}/tests/python"
     return subprocess.run([PYTHON, "-B", "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider",
-                           Path(__file__).with_name("test_rollback.py"), *sys.argv[1:]],
+                           Path(__file__).parent, *sys.argv[1:]],
                           env={**os.environ, "PYTHONPATH": paths, "PYTHONDONTWRITEBYTECODE": "1"}).returncode
 
 

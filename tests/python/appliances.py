@@ -11,6 +11,7 @@ from members import Program, until
 import quorate
 
 CURRENT = Path(quorate.__file__).parents[1]
+FIRMWARE = Path(__file__).with_name("firmware.py")
 
 
 class Appliance:
@@ -25,15 +26,14 @@ class Appliance:
         self.program = None
         quorate.save_keys(quorate.generate_keys(), str(self.key))
 
-    def boot(self, package=CURRENT, instance="A", group=(), **replicated):
+    def boot(self, package=CURRENT, instance="A", group=(), program=FIRMWARE, **replicated):
         options = {
             "coordinator": {"component": self.name, "listen": self.endpoint, "beacon": "", "kept_entries": 100,
                             "seeds": [each.endpoint for each in self.site.machines if each is not self]},
             "instance": instance,
             "group": {"size": len(self.site.machines), "data_dir": str(self.data_dir), **dict(group)},
             "key": str(self.key), "authorized_keys": str(self.site.keys), "replicated": {"version": 1, **replicated}}
-        self.program = Program("env", f"PYTHONPATH={package}", sys.executable, Path(__file__).with_name("firmware.py"),
-                               json.dumps(options))
+        self.program = Program("env", f"PYTHONPATH={package}", sys.executable, program, json.dumps(options))
 
     def ask(self, request):
         since = len(self.program.lines)
