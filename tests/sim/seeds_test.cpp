@@ -139,6 +139,13 @@ TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
     }
 }
 
+TEST(Seeds, AStoppingMemberSleepsWhileItDrainsAfterItsSuccessorHasFailed) {
+    const Verdict verdict = run_durable_seed(
+        12,
+        {.dimensions = *parse_dimensions("pair,tie_breaker,readiness"), .only_dimensions = true});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, TheFirstSeedsWithBurstsPassAndApplyLongRuns) {
     for (const auto run : {run_seed, run_durable_seed, run_packet_seed}) {
         Counters total;

@@ -217,7 +217,9 @@ void MembershipSubsystem::continue_leaving(bool has_requests) {
     if (has_requests && leaving_.may_postpone())
         return context_.timers.arm(Timer::leave, leaving_.deadline());
     const Leaving::Step step = leaving_.advance();
-    context_.timers.set(Timer::leave, leaving_.deadline());
+    // Steps that need no quorum outlast the deadline, and an expired timer would make them spin.
+    const Nanos deadline = leaving_.deadline();
+    context_.timers.set(Timer::leave, deadline > now() ? deadline : base::never);
     if (step == Leaving::Step::done) return transitions_.stop();
     if (!leaving_.is_slow(step)) return;
     // Release any leader lease now, so that a slow receiver or successor does not delay the next
