@@ -264,8 +264,11 @@ void RaftDriver::shorten_catch_up(MemberId member) {
     // The margin covers the roster and the other state that state_bytes() omits. A newcomer needs a
     // snapshot in any case.
     const std::size_t margin = context_.options.compaction.chunk_bytes;
-    const std::size_t worthwhile = is_new ? margin : state_bytes() * 9 / 8 + 4 * margin;
-    std::size_t bytes = 0;
+    const std::size_t new_bytes = state_bytes() * 9 / 8;
+    const std::size_t worthwhile = is_new ? margin : new_bytes + 4 * margin;
+    // The state may have shrunk since the log's snapshot, as it does at the end of a checkpoint.
+    const std::size_t old_bytes = is_new && has < applied_index_ ? log.snapshot()->state.size() : 0;
+    std::size_t bytes = old_bytes - std::min(old_bytes, new_bytes);
     auto entry = log.find(has + 1);
     for (raft::Index index = has; index < applied_index_ && bytes <= worthwhile; ++index, ++entry)
         bytes += entry.data_bytes();
