@@ -535,6 +535,7 @@ struct SessionKept {
   session @1 :UInt64;
   # Duration, from askedNs, for which the session's locks will not be granted to another session.
   leftNs @2 :Int64;
+  lockRemovedAt @3 :UInt64;     # no lock node of the session was removed after this change number; 0 from 0.5.0
 }
 
 struct Clients {

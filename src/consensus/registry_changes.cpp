@@ -84,8 +84,11 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
     registry::Outcome outcome = registry_.apply(request, command.parts);
     // orphaned_locks_ lists the ended sessions that still own lock nodes. This transaction may have
     // removed such nodes, so drop the sessions that own none any more.
-    std::erase_if(orphaned_locks_,
-                  [this](std::uint64_t ended) { return !registry_.locks().contains(ended); });
+    std::erase_if(orphaned_locks_, [&](std::uint64_t ended) {
+        if (registry_.locks().contains(ended)) return false;
+        registry_.end_locks(ended, request.at);  // frees its record of the removal
+        return true;
+    });
     return outcome;
 }
 

@@ -350,8 +350,9 @@ public:
     /// Call it after publishing a tree that views may report, and before one that they must not.
     virtual void publish_registry_state(RegistryState) {}
     /// Makes visible with which session this member's locks go (0: none), and until when nobody
-    /// else is given them (Moment::elapsed).
-    virtual void publish_session(std::uint64_t /*session*/, base::Nanos /*until*/) {}
+    /// else is given them (Moment::elapsed). `last_until` is as in PublishedSession::last_until().
+    virtual void publish_session(std::uint64_t /*session*/, base::Nanos /*until*/,
+                                 base::Nanos /*last_until*/) {}
     /// Invalidates this member's locks whose token is at most `up_to`, which may be all_locks.
     virtual void publish_revoked_locks(std::uint64_t /*up_to*/) {}
     /// Tells whoever serves clients what has led to that tree, and makes it visible to them.

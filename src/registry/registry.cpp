@@ -16,7 +16,9 @@ bool can_fail_halfway(std::span<const Part> parts) {
 }  // namespace
 
 Registry::Registry(ImageReader image)
-    : changed_at_(image.changed_at()), lifetimes_(image.take_lifetimes()) {
+    : changed_at_(image.changed_at()),
+      restored_at_(changed_at_),
+      lifetimes_(image.take_lifetimes()) {
     tree_ = Tree(image.take());
 }
 
@@ -43,8 +45,17 @@ Outcome Registry::apply(const RequestContext& request, std::span<const Part> par
         }
     }
     changed_at_ = request.at;
-    for (const LifetimeChange& change : transaction.lifetime_changes()) lifetimes_.note(change);
+    for (const LifetimeChange& change : transaction.lifetime_changes()) {
+        lifetimes_.note(change);
+        if (change.lifetime == Lifetime::lock && !change.made)
+            lock_removals_[change.session] = request.at;
+    }
     return outcome;
+}
+
+std::uint64_t Registry::lock_removed_at(std::uint64_t session) const {
+    const auto found = lock_removals_.find(session);
+    return found != lock_removals_.end() ? found->second : restored_at_;
 }
 
 void Registry::expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,
@@ -74,6 +85,7 @@ void Registry::end_locks(std::uint64_t session, std::uint64_t at) {
 }
 
 void Registry::end(std::uint64_t session, Lifetime lifetime, std::uint64_t at) {
+    lock_removals_.erase(session);
     const Lifetimes::Paths ended = lifetimes_.end(session, lifetime);
     if (!ended.empty()) changed_at_ = at;
     for (const std::string& path : ended) remove(path, at);

@@ -48,12 +48,17 @@ public:
     std::uint64_t changed_at() const { return changed_at_; }
     /// Raises changed_at() to at least `at`. A registry restored from an image needs this, because
     /// some changes, such as SetAccess, do not store their change number in any node.
-    void raise_changed_at(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
+    void raise_changed_at(std::uint64_t at) {
+        restored_at_ = changed_at_ = std::max(changed_at_, at);
+    }
     /// ephemerals() and locks() return the paths of the ephemeral and lock nodes, by owning
     /// session. expirable() returns the paths of the container and time-to-live nodes.
     const Lifetimes::Owned& ephemerals() const { return lifetimes_.ephemerals(); }
     const Lifetimes::Owned& locks() const { return lifetimes_.locks(); }
     const Lifetimes::Paths& expirable() const { return lifetimes_.expirable(); }
+    /// Returns a change number after which no request has removed a lock node of `session`, which
+    /// must not have ended. A restored registry returns at least its image's last change.
+    std::uint64_t lock_removed_at(std::uint64_t session) const;
     /// Removes the expired container or time-to-live node at `path`, with the change number `at`.
     /// `changed_at` and `children_at` are the node's values when it was found to be expired. Does
     /// nothing if either has changed since, if the node has children, or if there is no such node.
@@ -71,6 +76,8 @@ private:
     std::uint64_t max_bytes_ = max_image_bytes;
     Tree tree_;
     std::uint64_t changed_at_ = 0;
+    std::uint64_t restored_at_ = 0;  ///< `lock_removals_` lacks the changes up to this one
+    std::map<std::uint64_t, std::uint64_t> lock_removals_;  ///< the last change number, by session
     Lifetimes lifetimes_;
     std::vector<Recorded>* records_ = nullptr;
 };

@@ -314,9 +314,10 @@ struct KeepSession {
     base::Nanos asked{};  ///< Moment::elapsed of the sender
 };
 struct SessionKept {
-    base::Nanos asked{};        ///< as asked
-    std::uint64_t session = 0;  ///< consensus::StateMachine::sessions()
-    base::Nanos left{};         ///< so long from then on no lock of it is given to another
+    base::Nanos asked{};                ///< as asked
+    std::uint64_t session = 0;          ///< consensus::StateMachine::sessions()
+    base::Nanos left{};                 ///< so long from then on no lock of it is given to another
+    std::uint64_t lock_removed_at = 0;  ///< registry::Registry::lock_removed_at() on the leader
 };
 
 /// Tells the leader whom of the clients that it serves the sender has heard

@@ -109,6 +109,7 @@ void describe(Fields<capn::SessionKept> fields, SessionKept& kept) {
     FIELD(AskedNs, kept.asked);
     FIELD(Session, kept.session);
     FIELD(LeftNs, kept.left);
+    FIELD(LockRemovedAt, kept.lock_removed_at);
 }
 
 void describe(Fields<capn::Clients> fields, base::Nanos& asked,

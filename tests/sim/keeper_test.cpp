@@ -22,7 +22,7 @@ protected:
         const registry::Part part = registry::Create{
             .path = path, .lifetime = registry::Lifetime::lock, .make_parents = true};
         registry_.apply({.session = whose, .at = ++at_}, std::span(&part, 1));
-        process().mailbox.publish_session(own_session, base::never);
+        process().mailbox.publish_session(own_session, base::never, base::never);
         process().mailbox.publish_registry(registry_.tree());
     }
 

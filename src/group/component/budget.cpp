@@ -166,12 +166,14 @@ budget::Amount Budget::Impl::held() const {
     const std::uint64_t token = token_;
     const budget::Amount share = share_;
     const group::PublishedSession& shown = backend_->session();
-    if (share == 0 || token <= shown.revoked() || token == *removed_) return floor_;
+    if (share == 0 || token <= shown.revoked()) return floor_;
+    // The worker publishes a removal before a lease that waited for it, so read the lease first.
+    const base::Nanos until = shown.last_until(session);
+    if (token == *removed_) return floor_;
     // After a reset, the group may know only its present timing, and waits by that.
     const base::Nanos hold_time = options_.hold_time == Duration{}
                                       ? std::min(hold_time_.load(), shown.time_to_recover())
                                       : hold_time_.load();
-    const base::Nanos until = shown.last_until(session);
     const base::Nanos falls_at = falls_at_;
     // Read the clock last, so that a preemption cannot make an expired share look valid.
     const base::Nanos now = backend_->elapsed();
@@ -360,15 +362,16 @@ base::Nanos Budget::Impl::time_until_free(const Facts& facts) {
 void Budget::Impl::take_part(budget::State& state, const Facts& facts,
                              const budget::Setting& setting) {
     const base::Nanos now = backend_->elapsed();
-    const budget::Upkeep::Moment moment{.now = now,
-                                        .incarnation = facts.incarnation.hex(),
-                                        .token = token_,
-                                        .is_confirmed = now < backend_->session().until(session_),
-                                        .until_free = time_until_free(facts),
-                                        .patience = facts.spec.timing.peer_timeout,
-                                        .stagger = facts.spec.timing.heartbeat,
-                                        .setting = setting,
-                                        .in_force = total_};
+    const budget::Upkeep::Moment moment{
+        .now = now,
+        .incarnation = facts.incarnation.hex(),
+        .token = token_,
+        .is_confirmed = now < backend_->session().last_until(session_),
+        .until_free = time_until_free(facts),
+        .patience = facts.spec.timing.peer_timeout,
+        .stagger = facts.spec.timing.heartbeat,
+        .setting = setting,
+        .in_force = total_};
     // The worker does not wake the component when hold_time ends.
     if (!moment.is_confirmed) check_at(now);
     upkeep_.observe(state, moment);

@@ -47,7 +47,13 @@ void SessionLease::renew() {
 }
 
 void SessionLease::publish() {
-    if (shown_ != session_) show(session_, until_);
+    published_change_ = group_.machine->registry_changed_at();
+    const bool is_due = deferred_ && deferred_->lock_removed_at <= published_change_;
+    if (is_due) {
+        last_until_ = std::max(last_until_, deferred_->until);
+        deferred_.reset();
+    }
+    if (is_due || shown_ != session_) show(session_, until_);
 }
 
 void SessionLease::answered(const wire::SessionKept& kept) {
@@ -57,12 +63,19 @@ void SessionLease::answered(const wire::SessionKept& kept) {
     if (kept.asked > context_.time.elapsed || kept.left > longest) return;
     const Nanos until =
         kept.asked + base::shorter_than(kept.left, context_.options.member.clock_drift);
-    if (until > until_ && until > context_.time.elapsed) confirm(until);
+    if (until <= until_ || until <= context_.time.elapsed) return;
+    if (kept.lock_removed_at <= published_change_) {
+        last_until_ = until;
+    } else if (!deferred_) {
+        deferred_ = {until, kept.lock_removed_at};
+    }
+    confirm(until);
 }
 
 void SessionLease::withdraw() {
     session_ = 0;
-    until_ = base::long_ago;
+    until_ = last_until_ = base::long_ago;
+    deferred_.reset();
     if (shown_ != 0) show(0, base::long_ago);
 }
 
@@ -73,7 +86,7 @@ void SessionLease::confirm(Nanos until) {
 
 void SessionLease::show(std::uint64_t session, Nanos until) {
     shown_ = session;
-    mailbox_.publish_session(session, until);
+    mailbox_.publish_session(session, until, last_until_);
 }
 
 // ---- the leader's side ----
@@ -95,7 +108,8 @@ void MemberSessionManager::asked(MemberId member, const wire::KeepSession& ask,
     if (session == 0 || left <= Nanos{0}) return;
     Nanos& known = confirmed_[session];
     known = std::max(known, until);
-    const wire::SessionKept kept{ask.asked, session, left};
+    const wire::SessionKept kept{ask.asked, session, left,
+                                 group_.machine->registry().lock_removed_at(session)};
     if (member == context_.self) {
         own_.answered(kept);
     } else {

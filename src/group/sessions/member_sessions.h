@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "group/core/services.h"
 
@@ -47,7 +48,17 @@ private:
     /// and otherwise session_.
     std::uint64_t shown_ = 0;
     Nanos until_ = base::long_ago;  ///< The expiry of the lease (Moment::elapsed).
-    Nanos ask_at_ = base::never;    ///< The time of the next renewal request (CLOCK_MONOTONIC).
+    /// The expiry of the last lease that a budget's share may rely on. The leader renews a session
+    /// after a client has removed one of its lock nodes, so the component must see that removal.
+    Nanos last_until_ = base::long_ago;
+    std::uint64_t published_change_ = 0;  ///< The registry's last change as of publish().
+    /// The oldest lease that waits for such a removal.
+    struct Deferred {
+        Nanos until{};
+        std::uint64_t lock_removed_at = 0;
+    };
+    std::optional<Deferred> deferred_;
+    Nanos ask_at_ = base::never;  ///< The time of the next renewal request (CLOCK_MONOTONIC).
 };
 
 /// The leader's side of session leases. It renews the leases of members that hold or wait for

@@ -273,10 +273,11 @@ void InprocMailbox::publish_registry_state(io::RegistryState state) {
 
 /// That it runs on is no news. The clock behind the showing: who found the former end passed finds
 /// the new one, or is woken.
-void InprocMailbox::publish_session(std::uint64_t session, base::Nanos until) {
+void InprocMailbox::publish_session(std::uint64_t session, base::Nanos until,
+                                    base::Nanos last_until) {
     PublishedSession& shown = published_.session();
-    const base::Nanos former = shown.until(session);
-    shown.show(session, until);
+    const base::Nanos former = std::min(shown.until(session), shown.last_until(session));
+    shown.show(session, until, last_until);
     const bool runs_on = until != base::long_ago && clock_.elapsed() < former;
     if (!runs_on && published_.is_watched()) tell_of_news();
 }

@@ -100,7 +100,7 @@ public:
     }
     void publish_registry(const registry::Tree& tree) override;
     void publish_registry_state(io::RegistryState state) override;
-    void publish_session(std::uint64_t session, base::Nanos until) override;
+    void publish_session(std::uint64_t session, base::Nanos until, base::Nanos last_until) override;
     void publish_revoked_locks(std::uint64_t up_to) override;
     void tell_clients(io::ClientNews news, const registry::Tree& tree) override;
     void publish_machines(const io::MachineView& view) override {

@@ -37,13 +37,13 @@ namespace quorate::group {
 class PublishedSession {
 public:
     /// The worker's. `until`: Moment::elapsed.
-    void show(std::uint64_t session, base::Nanos until) {
+    void show(std::uint64_t session, base::Nanos until, base::Nanos last_until = base::long_ago) {
         if (session != session_.load()) {
             until_.store(base::long_ago.count());
             last_until_.store(base::long_ago.count());
             session_.store(session);
         }
-        if (until != base::long_ago) last_until_.store(until.count());
+        last_until_.store(last_until.count());
         until_.store(until.count());
     }
 
@@ -56,7 +56,8 @@ public:
         return session_.load() == session ? until : base::long_ago;
     }
 
-    /// Like until(), but also returns the end of a lease that has expired in this session.
+    /// Like until(), but also returns the end of a lease that has expired in this session. It omits
+    /// a lease until this member has applied each earlier removal of the session's lock nodes.
     base::Nanos last_until(std::uint64_t session) const {
         const base::Nanos until(last_until_.load());
         return session_.load() == session ? until : base::long_ago;

@@ -126,9 +126,12 @@ void Keeper::look_at_session() {
     const Nanos until = process->mailbox.session_until();
     group::PublishedSession& shown = published_.session();
     if (shown.set_revoked(process->mailbox.revoked_locks())) published_.set_news();
-    const Nanos former = shown.until(session);
-    if (shown.session() == session && former == until) return;
-    shown.show(session, until);
+    const Nanos last_until = process->mailbox.session_last_until();
+    if (shown.session() == session && shown.until(session) == until &&
+        shown.last_until(session) == last_until)
+        return;
+    const Nanos former = std::min(shown.until(session), shown.last_until(session));
+    shown.show(session, until, last_until);
     const bool runs_on = until != base::long_ago && backend_->elapsed() < former;
     if (!runs_on) published_.set_news();
 }

@@ -79,10 +79,11 @@ public:
         clients_.publish(std::move(news), tree,
                          [this](io::ClientNews&& sent) { clients_.add(std::move(sent)); });
     }
-    void publish_session(std::uint64_t session, Nanos until) override {
+    void publish_session(std::uint64_t session, Nanos until, Nanos last_until) override {
         ++outputs_;
         session_ = session;
         session_until_ = until;
+        session_last_until_ = last_until;
     }
     void publish_revoked_locks(std::uint64_t up_to) override {
         ++outputs_;
@@ -121,6 +122,7 @@ public:
     std::uint64_t session() const { return session_; }
     /// Moment::elapsed until which it is confirmed.
     Nanos session_until() const { return session_until_; }
+    Nanos session_last_until() const { return session_last_until_; }
     std::uint64_t revoked_locks() const { return revoked_locks_; }
     const group::SharedGroupTime& group_time() const { return group_time_; }
     /// What was published of it last.
@@ -143,6 +145,7 @@ private:
     std::uint64_t session_ = 0;
     std::uint64_t revoked_locks_ = 0;
     Nanos session_until_ = base::long_ago;
+    Nanos session_last_until_ = base::long_ago;
     base::GroupTime known_time_;
     group::SharedGroupTime group_time_;
 };

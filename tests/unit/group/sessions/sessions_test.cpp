@@ -13,15 +13,17 @@ using namespace std::chrono_literals;
 struct ShowingMailbox final : io::Mailbox {
     std::uint64_t session = 0;
     Nanos until = base::long_ago;
+    Nanos last_until = base::long_ago;
 
     bool accept(Event&) override { return true; }
     void publish(const GroupStatus&) override {}
     void publish_lease(Nanos) override {}
     void publish_commit(std::uint64_t) override {}
     void publish_lateness(const Lateness&) override {}
-    void publish_session(std::uint64_t shown, Nanos end) override {
+    void publish_session(std::uint64_t shown, Nanos end, Nanos last_end) override {
         session = shown;
         until = end;
+        last_until = last_end;
     }
 };
 
@@ -87,6 +89,30 @@ TEST(SessionLease, IsMeasuredFromTheTimeOfTheRequest) {
     EXPECT_EQ(here.shown.until, base::long_ago) << "its end is shown";
 }
 
+TEST(SessionLease, CoversAShareOnlyOnceTheLeadersRemovalOfALockNodeIsApplied) {
+    Holder here;
+    here.take_lock(1);
+    here.lease.on_turn();
+    here.lease.publish();
+    const std::uint64_t session = here.shown.session;
+    const std::uint64_t removed_at = here.known.machine->change_number(here.index + 1);
+    here.lease.answered({here.context.time.elapsed, session, 100ms, removed_at});
+    here.lease.publish();
+    const Nanos first = here.shown.until;
+    EXPECT_GT(first, here.context.time.elapsed) << "a lagging member keeps its locks";
+    EXPECT_EQ(here.shown.last_until, base::long_ago);
+
+    // Further removals must not postpone the first lease for ever.
+    here.pass(10ms);
+    here.lease.answered({here.context.time.elapsed, session, 100ms, removed_at + 1});
+    here.take_lock(2);
+    here.lease.publish();
+    EXPECT_EQ(here.shown.last_until, first);
+    here.pass(10ms);
+    here.lease.answered({here.context.time.elapsed, session, 100ms, removed_at});
+    EXPECT_EQ(here.shown.last_until, here.shown.until);
+}
+
 TEST(SessionLease, EndsImmediatelyWhenWithdrawn) {
     Holder here;
     here.take_lock(1);
@@ -114,6 +140,22 @@ struct Keeper : Plant {
     }
     std::optional<wire::SessionKept> ask(std::uint64_t who) { return ask(who, known.term()); }
 };
+
+TEST(MemberSessionManager, ReportsTheLastRemovalOfTheSessionsLockNodes) {
+    Keeper here;
+    here.pass(1s);
+    here.known.raft->tick(here.context.time);
+    here.pump();
+    here.take_lock(2);
+    here.take_lock(3);
+    here.apply(consensus::ChangeRegistry{
+        .from = member(1), .request = ++here.request, .parts = {registry::Remove{"/lock/2"}}});
+    const std::uint64_t removed_at = here.known.machine->change_number(here.index);
+    EXPECT_EQ(here.ask(2).value().lock_removed_at, removed_at);
+    EXPECT_LT(here.ask(3).value().lock_removed_at, removed_at);
+    const auto restored = consensus::StateMachine::restore(here.known.machine->serialize());
+    EXPECT_GE(restored->registry().lock_removed_at(here.known.session_of(member(2))), removed_at);
+}
 
 TEST(MemberSessionManager, GrantsSessionLeasesOnlyWithinTheLeadersLease) {
     Keeper here;
