@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 /// A component with a confirmed session. The test applies its requests, as a group would.
 struct Gateway {
     Gateway() {
-        published.session().show(7, base::never);
+        published.session().show(7, base::never, base::never);
         apply({registry::Create{.path = "/devices/other", .make_parents = true}});
     }
     RequestDone apply(const std::vector<registry::Part>& parts) {
