@@ -12,7 +12,6 @@
 #include <cstdlib>
 #include <ctime>
 
-// NOLINTBEGIN: the C library dictates these signatures.
 #pragma GCC visibility push(default)
 extern "C" {
 
@@ -49,4 +48,3 @@ int prctl(int option, ...) noexcept {
 }
 }
 #pragma GCC visibility pop
-// NOLINTEND
