@@ -31,7 +31,7 @@ private:
     unsigned long long count_ = 0;
 };
 
-/// What the members do during one `length`. They agree on it, because they share the clock.
+/// The workload of one interval of `length`. All members derive it from their host's clock.
 struct Phase {
     static constexpr auto length = 100ms;
     static constexpr int count = 36;

@@ -14,7 +14,7 @@ struct ItemCache {
     bool is_current() const {
         const std::shared_ptr<Component> owner = component.lock();
         if (!owner || owner->idle_stamp() != stamp) return false;
-        (void)registry->find("/");  // Every read of the registry is a sign of life.
+        (void)registry->find("/");  // The call shows that the component is not hung.
         return true;
     }
 

@@ -1,4 +1,4 @@
-// Reads and writes 64-bit little-endian integers at any alignment.
+// Reads and writes 32-bit and 64-bit little-endian integers at any alignment.
 #pragma once
 
 #include <bit>

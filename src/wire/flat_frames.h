@@ -8,7 +8,7 @@
 // - the data section of the Frame;
 // - the data section of the Append or AppendReply;
 // - the size of the Tick in words and the length of the group's name, in one byte each, and the
-// name;
+//   name;
 // - the data section of the Tick, if an Append has one;
 // - for each run of an Append: a FlatRun, and the starts() and stored() of its base::PayloadList.
 #pragma once
